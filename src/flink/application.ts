@@ -28,7 +28,23 @@ const Program = v.object({ arguments: v.array(v.string()), jars: orAbsent(Jars) 
 
 /** A savepoint or a retained checkpoint. Flink numbers both in one series. */
 export type RestorePoint = v.InferOutput<typeof RestorePoint>;
-const RestorePoint = v.object({ path: v.string(), number: v.number() });
+const RestorePoint = v.object({
+  path: v.string(),
+  number: v.number(),
+  /** When it was taken. It is only shown, and decides nothing. */
+  timeMs: orAbsent(v.number()),
+  /** Whether it is known to be the last state of its job. 0.2.0 recorded the newest one that any host knew. */
+  isFinal: orAbsent(v.boolean()),
+});
+
+/** How far supervisors have seen the job come. 0.2.0 does not write it, and drops it when it changes the record. */
+export type Progress = v.InferOutput<typeof Progress>;
+const Progress = v.object({
+  wasSubmitted: v.boolean(),
+  /** The job's own checkpoints have higher numbers than this. */
+  originNumber: orAbsent(v.number()),
+  checkpoint: orAbsent(RestorePoint),
+});
 
 /** An unfinished `masterd job upgrade`. */
 export type Upgrade = v.InferOutput<typeof Upgrade>;
@@ -39,6 +55,8 @@ const Upgrade = v.object({
   from: Program,
   to: Program,
   savepoint: v.optional(v.string()),
+  /** When the savepoint was taken. */
+  savepointMs: orAbsent(v.number()),
   /** Why the new job has failed. */
   cause: orAbsent(Printable),
 });
@@ -68,6 +86,9 @@ const ApplicationRecord = v.object({
   program: orAbsent(Program),
   /** The savepoint or checkpoint from which it was started. */
   origin: orAbsent(v.string()),
+  /** When the origin was taken. */
+  originMs: orAbsent(v.number()),
+  progress: orAbsent(Progress),
   upgrade: orAbsent(Upgrade),
 });
 const ArgumentsRecord = v.object({ id: Id, arguments: v.array(v.string()) });
@@ -138,9 +159,9 @@ export function endedNow(outcome: ApplicationEnd["outcome"]): ApplicationEnd {
 /** Only the last leader knows how the job has ended and what it has left, and a standby may have been faster. */
 export function mergedEnd(first: ApplicationEnd | undefined, next: ApplicationEnd): ApplicationEnd {
   if (first === undefined) return next;
-  if (first.outcome === "finished") return first;
+  if (first.outcome === "finished" && next.outcome !== "finished") return first;
   if (first.outcome === "ended" && next.outcome === "finished") return next;
-  const isNewer = (next.restorePoint?.number ?? 0) > (first.restorePoint?.number ?? 0);
+  const isNewer = (next.restorePoint?.number ?? 0) >= (first.restorePoint?.number ?? 0);
   return {
     outcome: first.outcome === "ended" || next.outcome === "failed" ? next.outcome : first.outcome,
     time: first.time,

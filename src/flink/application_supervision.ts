@@ -159,7 +159,11 @@ class Follower {
   ): Promise<void> {
     const { sessions, flink } = this.#options;
     const { namespace } = flink.configuration.zookeeper;
-    const own = await describeEnd({ ...application, end: known }, { flink, signal });
+    const current = this.#record.value;
+    const { progress } = current !== "unknown" && current?.id === application.id
+      ? current
+      : application;
+    const own = await describeEnd({ ...application, progress, end: known }, { flink, signal });
     await this.#persist("record the end of the job", async (signal) => {
       const zk = await sessions.connected(signal);
       const found = await readApplication(zk, namespace, { signal });

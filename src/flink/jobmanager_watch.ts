@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { Stat, ZooKeeper } from "zookeeper";
 import { aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
@@ -14,6 +14,7 @@ import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import type { FlinkDaemon } from "./daemon.ts";
 import { currentFailures, updateFailedJobs } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { recordProgress } from "./job/progress.ts";
 import { ping } from "./rest_api.ts";
 import { checkStorage } from "./shared_storage.ts";
 import { FlinkCollector } from "./snapshot.ts";
@@ -35,6 +36,8 @@ const PING_INTERVAL_MS = 1000;
 const JOBS_INTERVAL_MS = 1000;
 /** The rounds after a change in which it is recorded: at first, Flink may serve cached details from before the failure. */
 const RECORDING_ROUNDS = [0, 2, 4, 16];
+/** The first checkpoint matters most. Each later one that is recorded only adds to ZooKeeper's log. */
+const PROGRESS_INTERVAL_MS = { beforeCheckpoint: 1000, otherwise: 10_000 };
 const ELECTION_CHECKS = 6;
 const AFTER_DELETION_MS = 1500;
 const RECOVERY_INTERVAL_MS = 2000;
@@ -53,6 +56,7 @@ export async function watchJobManager(
     (signal) => killWhenUnresponsive(daemon, options, signal),
     (signal) => killWhenOutsideElection(daemon, { ...options, cluster }, signal),
     (signal) => recordFailedJobs(daemon, { ...options, cluster }, signal),
+    (signal) => followProgress(daemon, { ...options, cluster }, signal),
     (signal) => forgetRecoveryFailure(report, cluster, signal),
     async (signal) => {
       const { name } = report.value;
@@ -150,12 +154,7 @@ async function recordFailedJobs(
   let seen = { states: "", rounds: 0 };
   const update = async (zk: ZooKeeper, round: Round) => {
     const published = await zk.exists(electionLayout(zookeeper.namespace).connectionInfo, round);
-    if (published === undefined) return;
-    // Without the relay, the role is not known. A standby gives the leader's answers.
-    const { sessions } = report.value;
-    if (sessions.length > 0 && !sessions.includes(formatSessionId(published.ephemeralOwner))) {
-      return;
-    }
+    if (published === undefined || !mayLead(report.value, published)) return;
     round.wakeAt(monotonicNow());
     // A leader that does not answer has a finding of its own.
     const listed = await api.jobs().catch(() => undefined);
@@ -184,6 +183,38 @@ async function recordFailedJobs(
       signal,
     });
   }
+}
+
+/** Keeps the progress in the record of an application current. */
+async function followProgress(
+  { host, instance: port }: FlinkDaemon,
+  { flink, services, cluster, report, logger }: WatchOptions & { cluster: FlinkCollector },
+  signal: AbortSignal,
+): Promise<void> {
+  const { namespace } = flink.configuration.zookeeper;
+  const api = cluster.restApi({ host: host.name, port });
+  const update = async (zk: ZooKeeper, round: Round) => {
+    const askLeader = async (jobId: string) => {
+      const published = await zk.exists(electionLayout(namespace).connectionInfo, { signal });
+      if (published === undefined || !mayLead(report.value, published)) return undefined;
+      return await api.checkpoints(jobId).catch(() => undefined);
+    };
+    const progress = await recordProgress(zk, { namespace, askLeader, signal });
+    const phase = progress && !progress.checkpoint ? "beforeCheckpoint" : "otherwise";
+    round.wakeAt(monotonicNow() + PROGRESS_INTERVAL_MS[phase]);
+  };
+  while (!signal.aborted) {
+    const zk = await services.zookeeper!.connected(signal);
+    await keepWatching(zk, (round) => update(zk, round), {
+      onError: warnOnce(logger, "cannot record the checkpoints of the application"),
+      signal,
+    });
+  }
+}
+
+/** Without the relay, the role is not known. A standby gives the leader's answers. */
+function mayLead({ sessions }: SupervisorReport, published: Stat): boolean {
+  return sessions.length === 0 || sessions.includes(formatSessionId(published.ephemeralOwner));
 }
 
 /** As a standby, a JobManager that cannot recover looks healthy. It lists the jobs only after a recovery. */

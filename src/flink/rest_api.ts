@@ -5,13 +5,21 @@ import { fields, type JsonObject } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import type { SeenCheckpoints } from "./job/progress.ts";
 import { Printable } from "../base/schema.ts";
 import { rootCause } from "./run_output.ts";
 import { hasRestTls } from "./settings.ts";
 
 const Text = v.fallback(Printable, "");
+const Path = v.fallback(v.pipe(v.string(), v.maxLength(4096), v.includes("/")), "");
 const Count = v.fallback(v.number(), 0);
-const Tasks = v.object({ running: Count, finished: Count, total: Count });
+const Tasks = v.object({
+  running: Count,
+  finished: Count,
+  total: Count,
+  deploying: v.optional(Count),
+  initializing: v.optional(Count),
+});
 const Job = v.object({
   id: Text,
   name: Text,
@@ -164,6 +172,27 @@ export class RestApi {
     });
     const { completed, restored } = fields(latest);
     return Boolean(completed ?? restored);
+  }
+
+  /** The last checkpoint that the job has completed, also under an earlier leader, and the number of its origin. */
+  async checkpoints(jobId: string): Promise<SeenCheckpoints> {
+    const latest = fields((await this.#get(`jobs/${jobId}/checkpoints`)).latest);
+    const restored = fields(latest.restored);
+    // Flink calls the origin a savepoint even if it is a retained checkpoint.
+    const own = fields(latest.completed ?? (restored.is_savepoint ? undefined : restored));
+    const number = v.parse(Count, own.id);
+    const timeMs = v.parse(Count, own.trigger_timestamp) || undefined;
+    return {
+      originNumber: restored.is_savepoint ? v.parse(Count, restored.id) : undefined,
+      checkpoint: number > 0
+        ? { path: v.parse(Path, own.external_path), number, timeMs }
+        : undefined,
+    };
+  }
+
+  async hasChangelog(jobId: string): Promise<boolean> {
+    const settings = await this.#get(`jobs/${jobId}/checkpoints/config`, { isOptional: true });
+    return settings.state_changelog_enabled === true;
   }
 
   /**

@@ -12,6 +12,22 @@ export async function installEndingJob(cluster: FlinkCluster): Promise<void> {
   }
 }
 
+/** Gives Flink on all hosts the scheme `remote:`, which masterd cannot list. */
+export async function installRemoteStorage({ shared, hosts }: FlinkCluster): Promise<void> {
+  const directory = `${shared}/remote-storage`;
+  const services = `${directory}/META-INF/services`;
+  await Deno.mkdir(services, { recursive: true });
+  await Deno.writeTextFile(
+    `${services}/org.apache.flink.core.fs.FileSystemFactory`,
+    "RemoteStorage",
+  );
+  await compile(`${import.meta.dirname}/java/RemoteStorage.java`, directory);
+  await success(["jar", "cf", `${directory}.jar`, "-C", directory, "."]);
+  for (const host of hosts) {
+    await Deno.copyFile(`${directory}.jar`, host.path("/opt/flink/lib/remote-storage.jar"));
+  }
+}
+
 /** Compiles a version of EndingJob, and returns the path of its jar. */
 export async function buildEndingJob(
   { shared }: FlinkCluster,
@@ -22,14 +38,12 @@ export async function buildEndingJob(
   const source = `${directory}/EndingJob.java`;
   await Deno.mkdir(directory, { recursive: true });
   await Deno.writeTextFile(source, edit(await Deno.readTextFile(SOURCE)));
-  await success([
-    "javac",
-    "-J-XX:TieredStopAtLevel=1",
-    "-proc:none",
-    "-cp",
-    `${required("MASTERD_FLINK_HOME")}/lib/*`,
-    source,
-  ]);
+  await compile(source, directory);
   await success(["jar", "cfe", `${directory}.jar`, "EndingJob", "-C", directory, "."]);
   return `${directory}.jar`;
+}
+
+async function compile(source: string, directory: string): Promise<void> {
+  const paths = ["-cp", `${required("MASTERD_FLINK_HOME")}/lib/*`, "-d", directory];
+  await success(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", ...paths, source]);
 }

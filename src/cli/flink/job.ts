@@ -49,6 +49,7 @@ export async function job(context: CommandContext): Promise<number> {
     await store.lock({ timeoutMs: 2 * SESSION_TIMEOUT_MS });
     const control = new JobControl({ ...access, operations });
     await (verb === "upgrade" ? upgradeJob : resumeJob)(request, {
+      flink,
       store,
       hosts: operations.hosts,
       control,

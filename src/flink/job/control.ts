@@ -1,11 +1,18 @@
 import { poll } from "../../base/async/delay.ts";
+import { counted } from "../../base/text/phrases.ts";
 import { failureText } from "../../diagnosis/text.ts";
 import type { Output } from "../../hosts/host_calls.ts";
 import type { Application } from "../application.ts";
 import { diagnoseFlink } from "../diagnosis.ts";
 import { incomplete, refusal } from "../errors.ts";
 import { type FlinkOperations, leaderOf } from "../operations.ts";
-import { type FlinkJob, isActive, MANY_FAILURES, type SavepointResult } from "../rest_api.ts";
+import {
+  type FlinkJob,
+  hasWaitingTasks,
+  isActive,
+  MANY_FAILURES,
+  type SavepointResult,
+} from "../rest_api.ts";
 import type { FlinkCollector, FlinkSnapshot } from "../snapshot.ts";
 import { stateDirectories } from "./traces.ts";
 
@@ -57,6 +64,16 @@ export class JobControl {
     await operations.restartable(running ? now : { ...now, jobManagers: [] });
   }
 
+  /** Whether the running job uses Flink's state changelog. */
+  async hasChangelog({ jobId }: Application): Promise<boolean> {
+    const { cluster } = this.#options;
+    const leader = await cluster.leader();
+    if (leader === undefined) throw refusal("No JobManager leads");
+    return await cluster.restApi(leader).hasChangelog(jobId).catch((error) => {
+      throw refusal(`Cannot read the settings of the job: ${failureText(error)}`);
+    });
+  }
+
   /** The result is empty if the job has ended without an answer. After a failure, the job continues. */
   stopWithSavepoint(application: Application, triggerId: string): Promise<SavepointResult> {
     const { cluster } = this.#options;
@@ -100,33 +117,52 @@ export class JobControl {
     }
   }
 
-  /** Waits until the job has a checkpoint of its own or has finished, or returns why it fails. */
-  firstCheckpoint(application: Application): Promise<{ failure?: string }> {
-    return this.#until("The job has no checkpoint", async (now) => {
+  /**
+   * Waits until the job has a checkpoint of its own or has finished, or returns why it fails. With `givesUp`, a job that
+   * has not got to run by the end of the timeout has failed, too.
+   */
+  firstCheckpoint(
+    application: Application,
+    { givesUp = false } = {},
+  ): Promise<{ failure?: string }> {
+    const { cluster, timeoutMs } = this.#options;
+    const look = async (now: FlinkSnapshot): Promise<{ failure?: string } | undefined> => {
       if (now.application?.end?.outcome === "finished") return {};
       const job = jobOf(application, now);
       const failure = startFailure(now, job);
       if (failure) return { failure };
-      return job && await this.#options.cluster.restApi(leaderOf(now)!).ensureCheckpoint(job)
-        ? {}
-        : undefined;
+      return job && await cluster.restApi(leaderOf(now)!).ensureCheckpoint(job) ? {} : undefined;
+    };
+    return this.#until("The job has no checkpoint", look, (now) => {
+      const job = jobOf(application, now);
+      const after = `after ${timeoutMs / 1000} s`;
+      if (job && isRestoring(job)) {
+        throw incomplete(`The job is still restoring its state ${after}`);
+      }
+      const cause = whyNotRunning(now, job);
+      if (cause === undefined) return undefined;
+      if (givesUp) return { failure: `it does not run ${after}: ${cause}` };
+      throw incomplete(`The job does not run ${after}: ${cause}`);
     });
   }
 
   async #until<T>(
     pending: string,
     look: (now: FlinkSnapshot) => Promise<T | undefined>,
+    atTimeout?: (last: FlinkSnapshot) => T | undefined,
   ): Promise<T> {
     const { cluster, timeoutMs, output, signal } = this.#options;
     let obstacle: string | undefined;
+    let last: FlinkSnapshot | undefined;
     const attempt = async () => {
-      const now = await cluster.collect();
+      const now = last = await cluster.collect();
       obstacle = diagnoseFlink(now).obstacles[0]?.sentence;
       output.progress(`waiting: ${obstacle ?? pending}`);
       // The leader can change at any time.
       return await look(now).catch((error) => void (obstacle = failureText(error)));
     };
-    const result = await poll(attempt, Boolean, { timeoutMs, intervalMs: INTERVAL_MS, signal });
+    const result = await poll(attempt, Boolean, { timeoutMs, intervalMs: INTERVAL_MS, signal }) ??
+      atTimeout?.(last!);
     if (result) return result;
     throw incomplete(`${pending} after ${timeoutMs / 1000} s${obstacle ? `: ${obstacle}` : ""}`);
   }
@@ -152,6 +188,27 @@ function startFailure(
   const looping = reports.find((report) => report?.crashLoop);
   if (looping === undefined || !reports.every((report) => report?.lastExit)) return undefined;
   return looping.lastCause ?? looping.lastExit!;
+}
+
+/** The JobManager reads the metadata while the job is INITIALIZING, and then each task reads its state. */
+function isRestoring({ state, tasks: { deploying = 0, initializing = 0 } }: FlinkJob): boolean {
+  return state === "INITIALIZING" || state === "RUNNING" && deploying + initializing > 0;
+}
+
+/** Undefined if the job runs, or if the leader does not tell. */
+function whyNotRunning({ jobs, taskManagers }: FlinkSnapshot, job?: FlinkJob): string | undefined {
+  if (jobs === undefined) return undefined;
+  if (job === undefined) return "its main method has not submitted a job";
+  const { state, tasks, isStreaming, exception } = job;
+  if (state === "FINISHED") return undefined;
+  if (state !== "RUNNING" && state !== "CREATED") return exception ?? `its state is ${state}`;
+  // The tasks of a batch job run one after the other.
+  const isWaiting = tasks.running + tasks.finished === 0 || isStreaming && hasWaitingTasks(job);
+  if (!isWaiting) return undefined;
+  const slots = taskManagers.filter(({ state }) => state === "registered")
+    .reduce((sum, { slots = 0 }) => sum + slots, 0);
+  return `slots are missing (${tasks.running} of ${counted(tasks.total, "task")} running, ` +
+    `and the TaskManagers have ${counted(slots, "slot")})`;
 }
 
 function jobOf(

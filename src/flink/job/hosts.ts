@@ -16,6 +16,7 @@ import type { FlinkInstallation } from "../installation.ts";
 import { localPath } from "../settings.ts";
 import {
   type FoundJars,
+  hasRemoteJars,
   jarCommand,
   jarDifferences,
   jarsFor,
@@ -24,8 +25,10 @@ import {
   parseJars,
   replacedJar,
   RESTORE_JARS,
+  searchCommand,
   selectJars,
 } from "./jars.ts";
+import { mainClassOf } from "./preflight.ts";
 import { parseTraces, type Traces, tracesCommand } from "./traces.ts";
 
 /** A jar on the operator's host. */
@@ -81,11 +84,19 @@ export class ApplicationHosts {
     throw refusal(`The application was started with other jars than are on ${others}. ${advice}`);
   }
 
-  /** Keeps copies of only these jars, where it can. They matter if somebody overwrites a jar, and then upgrades. */
-  async keepCopies({ jars = {} }: Program): Promise<void> {
-    await this.#apply([["prune", jars], ["keep", jars]]).catch((error) => {
-      if (!(error instanceof OperationError)) throw error;
-    });
+  /**
+   * Keeps copies of these jars, where it can. They matter if somebody overwrites a jar, and then upgrades. If the jars
+   * replace others, the copies of all still older versions are deleted.
+   */
+  async keepCopies({ jars = {} }: Program, previous?: Program): Promise<void> {
+    const replaced = Object.values(previous?.jars ?? {}).filter((sum) =>
+      !Object.values(jars).includes(sum)
+    );
+    const kept = { ...jars, ...Object.fromEntries(replaced.map((sum) => [sum, sum])) };
+    await this.#apply([...replaced.length > 0 ? [["prune", kept] as const] : [], ["keep", jars]])
+      .catch((error) => {
+        if (!(error instanceof OperationError)) throw error;
+      });
   }
 
   /** Afterwards, each host can install either program without the operator's file. */
@@ -105,6 +116,16 @@ export class ApplicationHosts {
     await this.#apply([["stage", added], ["stage", changedJars(from, to)]]);
   }
 
+  /** Throws if a staged jar is damaged, or if the new program lacks its main class. */
+  async checkStaged({ from, to }: { from: Program; to: Program }): Promise<void> {
+    await this.#apply([["check", changedJars(to, from)]], "use the jars");
+    // If the search misses the previous class, too, Java gets it from elsewhere, such as HADOOP_CLASSPATH.
+    if (!await this.#lacksMainClass(to) || await this.#lacksMainClass(from)) return;
+    throw new OperationError(
+      `None of the jars contains the main class ${shortText(mainClassOf(to)!)}.`,
+    );
+  }
+
   /** No daemon may run. */
   async install({ jars = {} }: Program, other: Program): Promise<void> {
     // Flink loads a jar outside its own directories only if the arguments name it.
@@ -112,34 +133,46 @@ export class ApplicationHosts {
     await this.#apply([["put", jars], ["remove", surplus]]);
   }
 
-  /** Refuses a savepoint or checkpoint in local storage that a master lacks. Flink also accepts its metadata file. */
-  async requireState(url: string): Promise<void> {
+  /**
+   * Refuses a savepoint or checkpoint in local storage that a master lacks, and returns when it was written. Flink also
+   * accepts its metadata file.
+   */
+  async requireState(url: string): Promise<number | undefined> {
     const path = localPath(url, this.#flink);
-    if (path === undefined) return;
-    const script = `[ -f ${quoted(path)} ] || [ -f ${quoted(path)}/_metadata ] || ` +
+    if (path === undefined) return undefined;
+    const script = `file=${quoted(path)}; [ -f "$file" ] || file=$file/_metadata; ` +
+      `stat -L -c 'written %Y' -- "$file" 2>/dev/null || ` +
       "{ echo '[ERROR] it is not a savepoint or checkpoint. Name one with --from' >&2; exit 1; }";
-    await this.#onAll(
-      `read ${shortText(url, 4096)}`,
-      async (host, kind) =>
-        kind === "jobmanager" ? (await runShell(host, script, this.#options)).failure : undefined,
-    );
+    const lines = await this.#askMasters(`read ${shortText(url, 4096)}`, script);
+    return 1000 * Number(/^written (\d+)$/m.exec(lines.join("\n"))?.[1]) || undefined;
   }
 
   /** Needs all masters, because any of them may have been the last leader. */
   async traces(application: Application): Promise<Traces> {
     const flink = this.#flink;
+    const script = shell(tracesCommand(application, flink));
+    return parseTraces(await this.#askMasters("look for checkpoints", script), {
+      application,
+      flink,
+    });
+  }
+
+  async #lacksMainClass(program: Program): Promise<boolean> {
+    const name = mainClassOf(program);
+    if (name === undefined || hasRemoteJars(program.arguments)) return false;
+    const script = shell(searchCommand(name, program.jars ?? {}, this.#flink));
+    return !(await this.#askMasters("read the jars", script)).includes("found");
+  }
+
+  async #askMasters(act: string, script: string): Promise<string[]> {
     const lines: string[] = [];
-    await this.#onAll("look for checkpoints", async (host, kind) => {
+    await this.#onAll(act, async (host, kind) => {
       if (kind !== "jobmanager") return undefined;
-      const { output, failure } = await runShell(
-        host,
-        shell(tracesCommand(application, flink)),
-        this.#options,
-      );
+      const { output, failure } = await runShell(host, script, this.#options);
       lines.push(...output);
       return failure;
     });
-    return parseTraces(lines, { application, flink });
+    return lines;
   }
 
   async #list(args: readonly string[]): Promise<FoundJars[]> {
@@ -156,8 +189,8 @@ export class ApplicationHosts {
     return found.sort((one, other) => one.name < other.name ? -1 : 1);
   }
 
-  #apply(steps: readonly (readonly [JarVerb, Jars])[]): Promise<void> {
-    return this.#onAll("copy the jars", async (host, kind) => {
+  #apply(steps: readonly (readonly [JarVerb, Jars])[], act = "copy the jars"): Promise<void> {
+    return this.#onAll(act, async (host, kind) => {
       const commands = steps.map(([verb, jars]) =>
         // A worker may share its directory with a master.
         shell(jarCommand(verb, verb === "prune" ? jars : jarsFor(kind, jars), this.#flink))

@@ -54,6 +54,21 @@ stage() { # SUM PATH
   [[ -w $(dirname -- "$2") ]] || fail "no permission to replace $2"
 }
 
+# A ZIP file ends with a record that has this signature, and a comment of at most 64 KiB. Hosts may have no unzip.
+check() { # SUM PATH
+  LC_ALL=C grep -qaF $'PK\005\006' < <(tail -c 65557 -- "${COPIES}/$1.jar") ||
+    fail "the new $2 is not a jar, or is incomplete"
+}
+
+# The names in a ZIP file are not compressed, and follow the high byte of a small length.
+search() { # PATTERN (SUM PATH)...
+  local index pattern="$1" files=()
+  for ((index = 2; index < $#; index += 2)); do
+    if [[ -f ${COPIES}/${!index}.jar ]]; then files+=("${COPIES}/${!index}.jar"); else files+=("${@:index+1:1}"); fi
+  done
+  if LC_ALL=C grep -qsaz -- "^${pattern}" "${files[@]}" lib/flink-dist*.jar opt/flink-*.jar; then echo found; fi
+}
+
 put() { # SUM PATH
   local copy="${COPIES}/$1.jar"
   # shellcheck disable=SC2094 # It only reads the copy.
@@ -76,7 +91,7 @@ cd -- "$1"
 verb="$2"
 shift 2
 case "${verb}" in
-  list | prune) "${verb}" "$@" ;;
+  list | prune | search) "${verb}" "$@" ;;
   *) while (($# > 0)); do
     "${verb}" "$1" "$2"
     shift 2

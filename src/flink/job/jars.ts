@@ -13,7 +13,7 @@ import { refusal } from "../errors.ts";
 import { optionValues } from "./arguments.ts";
 import script from "./jars.sh" with { type: "text" };
 
-export type JarVerb = "receive" | "keep" | "stage" | "put" | "remove" | "prune";
+export type JarVerb = "receive" | "keep" | "stage" | "check" | "put" | "remove" | "prune";
 
 /** The jars that a host or a daemon has. */
 export interface FoundJars {
@@ -27,16 +27,32 @@ export const RESTORE_JARS =
 
 /** The command that applies a verb of jars.sh to each jar. */
 export function jarCommand(verb: JarVerb, jars: Jars, { homeDir }: { homeDir: string }): string[] {
-  return command(homeDir, verb, ...Object.entries(jars).flatMap(([path, sum]) => [sum, path]));
+  return command(homeDir, verb, ...sumsAndPaths(jars));
 }
 
 /** The command whose output `parseJars()` reads. */
 export function listCommand(args: readonly string[], { homeDir }: { homeDir: string }): string[] {
-  const named = optionValues(args, "jars").flatMap((list) => list.split(","))
-    .map((url) => url.replace(/^(?:local|file):(?:\/\/)?/, ""))
-    .filter((path) => !path.includes("://")).map((path) => resolve(homeDir, path))
-    .filter((path) => !/^(?:usr)?lib\//.test(relative(homeDir, path)));
-  return command(homeDir, "list", ...named);
+  return command(homeDir, "list", ...namedJars(args, { homeDir }).filter(isAbsolute));
+}
+
+/** The command that prints `found` if one of these jars, or one of Flink's own, contains the class. */
+export function searchCommand(
+  name: string,
+  jars: Jars,
+  { homeDir }: { homeDir: string },
+): string[] {
+  const pattern = `${name.replaceAll(".", "/")}.class`.replace(/[.*[\\]/g, "\\$&");
+  return command(homeDir, "search", pattern, ...sumsAndPaths(jars));
+}
+
+/** The local files of `--jars`, with the paths that `Jars` has for them. */
+export function namedJars(args: readonly string[], { homeDir }: { homeDir: string }): string[] {
+  return jarUrls(args).filter((url) => !url.includes("://")).map((path) => resolve(homeDir, path))
+    .map((path) => /^(?:usr)?lib\/.*/s.exec(relative(homeDir, path))?.[0] ?? path);
+}
+
+export function hasRemoteJars(args: readonly string[]): boolean {
+  return jarUrls(args).some((url) => url.includes("://"));
 }
 
 export function parseJars(lines: readonly string[]): Jars {
@@ -83,6 +99,15 @@ export function replacedJar(file: string, jars: Jars): string {
       ? "The application has no jar on the hosts that --jar could replace"
       : `Give ${file} the name of the jar that it replaces. The application has ${listed(paths)}`,
   );
+}
+
+function jarUrls(args: readonly string[]): string[] {
+  return optionValues(args, "jars").flatMap((list) => list.split(","))
+    .map((url) => url.replace(/^(?:local|file):(?:\/\/)?/, ""));
+}
+
+function sumsAndPaths(jars: Jars): string[] {
+  return Object.entries(jars).flatMap(([path, sum]) => [sum, path]);
 }
 
 function command(...args: string[]): string[] {

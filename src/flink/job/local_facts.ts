@@ -12,6 +12,7 @@ import {
 import type { FlinkInstallation } from "../installation.ts";
 import { localPath } from "../settings.ts";
 import { listCommand, parseJars } from "./jars.ts";
+import { lastStateOf } from "./last_state.ts";
 import { parseTraces, tracesCommand } from "./traces.ts";
 
 type Options = { flink: FlinkInstallation; signal: AbortSignal };
@@ -34,15 +35,16 @@ export async function describeEnd(
   const outcome = end.outcome === "ended" && await storedOutcome(application, options) ||
     end.outcome;
   const lines = linesOf(await outputOf(tracesCommand(application, flink), signal));
-  const { newest, exception, hasFinished } = parseTraces(lines, {
-    application: { ...application, end: { ...end, outcome } },
-    flink,
-  });
+  const ended = { ...application, end: { ...end, outcome } };
+  const traces = parseTraces(lines, { application: ended, flink });
+  const { exception, hasFinished } = traces;
+  const state = lastStateOf(ended, traces);
+  const restorePoint = state.kind === "found" ? state.point : undefined;
   if (hasFinished && outcome !== "failed") {
-    return { ...end, outcome: "finished", restorePoint: newest };
+    return { ...end, outcome: "finished", restorePoint };
   }
   // Flink 2.3 cancels the job of a main method that has failed.
-  return { ...end, outcome: exception ? "failed" : outcome, exception, restorePoint: newest };
+  return { ...end, outcome: exception ? "failed" : outcome, exception, restorePoint };
 }
 
 /** Reports the jars of this host until the signal aborts. They are read again only if a file or directory has changed. */

@@ -20,7 +20,7 @@ import {
 } from "../application.ts";
 import { refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
-import { flinkNode, jobParents, type StoredJob, storedJobs } from "./stored_jobs.ts";
+import { flinkNode, jobParents, pointersPath, type StoredJob, storedJobs } from "./stored_jobs.ts";
 
 const TIMEOUT_MS = 20_000;
 const LOCKED = "Another masterd job command is running";
@@ -112,13 +112,13 @@ export class ApplicationStore {
     );
   }
 
-  /** The number of the checkpoint that a leader would recover, which can be the origin. 0 after the end of the job. */
-  lastCheckpoint({ jobId }: Application): Promise<number> {
-    const path = joinPath(this.#namespace, `jobs/${jobId}/checkpoints`);
+  /** The number of the checkpoint that a leader would recover, which can be the origin. Undefined if Flink has no such job. */
+  lastCheckpoint({ jobId }: Application): Promise<number | undefined> {
+    const path = pointersPath(this.#namespace, jobId);
     return this.#request(async (signal) => {
       await this.#zk.sync(path, { signal });
-      const { children = [] } = await orGone(this.#zk.getChildren(path, { signal })) ?? {};
-      return Math.max(0, ...children.map((name) => Number(name) || 0));
+      const { children } = await orGone(this.#zk.getChildren(path, { signal })) ?? {};
+      return children && Math.max(0, ...children.map((name) => Number(name) || 0));
     });
   }
 

@@ -28,6 +28,11 @@ export function flinkNode(
   );
 }
 
+/** The node whose children point to the checkpoints of a job. It exists from the submission until the job's end. */
+export function pointersPath(namespace: string, jobId: string): string {
+  return joinPath(namespace, `jobs/${jobId}/checkpoints`);
+}
+
 export async function storedJobs(
   zk: ZooKeeper,
   parent: string | undefined,

@@ -1,6 +1,6 @@
 /**
- * What is known about a job that has ended. Flink has deleted its nodes by then, and its REST API is gone. Local storage
- * is listed; about any other, only the logs of the JobManagers tell.
+ * Collects what a job has left on the hosts. When it has ended, Flink has deleted its nodes, and its REST API is gone.
+ * Local storage is listed; about any other, only the logs of the JobManagers tell. last_state.ts draws the conclusions.
  * @module
  */
 import { withoutComments } from "../../supervisor/launch/shell.ts";
@@ -12,12 +12,25 @@ import { withArguments } from "./arguments.ts";
 import script from "./traces.sh" with { type: "text" };
 
 export interface Traces {
-  /** Its newest savepoint or retained checkpoint. */
-  newest?: RestorePoint;
-  /** The number of the last one that it has completed, even if that is gone. 0 if there was none; absent if unknown. */
-  lastNumber?: number;
-  /** The number that follows that of its origin. */
-  firstNumber?: number;
+  /** Its savepoints and checkpoints in local storage. */
+  stored: readonly RestorePoint[];
+  /** The last checkpoint that each log shows as completed or restored. */
+  logged: readonly Pick<RestorePoint, "number" | "timeMs">[];
+  /** The checkpoint or origin that it had when it ended, if that log exists; 0 if it had neither. */
+  finalNumber?: number;
+  originNumber?: number;
+  /** Its last savepoint. */
+  savepointNumber?: number;
+  /** The savepoint with which it was stopped. Unlike other savepoints, that commits output. */
+  stopNumber?: number;
+  /** Whether the main method has failed on a leader that had no job. */
+  hasFailedWithoutJob?: boolean;
+  /** The URL of the directory with its checkpoints. */
+  directory?: string;
+  /** Whether that directory is local, so that `stored` is complete. */
+  isListed?: boolean;
+  /** Whether the settings let its last checkpoint outlive it. */
+  isRetained?: boolean;
   /** Also after a stop with a savepoint. Flink deletes the checkpoints of such a job. */
   hasFinished?: boolean;
   exception?: string;
@@ -31,14 +44,17 @@ const SAVEPOINT_KEYS = [
 
 /** The URLs below which the job has its checkpoints and savepoints. */
 export function stateDirectories(
-  { program }: Application,
+  { program, progress, jobId }: Application,
   installation: FlinkInstallation,
 ): { checkpoints?: string; savepoints: string } {
   const flink = withArguments(installation, program?.arguments);
   const urlOf = (name: RegExp) =>
     storage(flink).find(({ key }) => name.test(key))?.url.replace(/\/$/, "");
+  const configured = urlOf(/checkpoint/);
   return {
-    checkpoints: urlOf(/checkpoint/),
+    // The job's code can choose another directory, and the configuration can have changed since the start.
+    checkpoints: /^(.+)\/chk-\d+$/.exec(progress?.checkpoint?.path ?? "")?.[1] ??
+      (configured && `${configured}/${jobId}`),
     savepoints: SAVEPOINT_KEYS.map((key) => flink.values.get(key)).find(Boolean) ??
       `${urlOf(/storageDir/)}/masterd-savepoints`,
   };
@@ -46,9 +62,9 @@ export function stateDirectories(
 
 /** The command whose output `parseTraces()` reads. */
 export function tracesCommand(application: Application, flink: FlinkInstallation): string[] {
-  const directories = Object.values(stateDirectories(application, flink))
-    .flatMap((url) => url && localPath(url, flink) || []);
-  const args = [application.jobId, flink.configuration.env.logDir, ...directories];
+  const { checkpoints, savepoints } = stateDirectories(application, flink);
+  const directories = [checkpoints, savepoints].map((url) => url && localPath(url, flink) || "");
+  const args = [application.jobId, application.id, flink.configuration.env.logDir, ...directories];
   return ["bash", "-c", withoutComments(script), "masterd-traces", ...args];
 }
 
@@ -57,26 +73,29 @@ export function parseTraces(
   lines: readonly string[],
   { application, flink }: { application: Application; flink: FlinkInstallation },
 ): Traces {
-  const facts = lines.flatMap((line) => {
-    const [, kind, number, path] = /^(stored|checkpoint|savepoint) (\d+)(?: (.+))?$/.exec(line) ??
-      [];
-    return kind ? [{ kind, number: Number(number), path }] : [];
-  }).sort((one, other) => other.number - one.number);
-  const { checkpoints } = stateDirectories(application, flink);
-  const isRemote = checkpoints !== undefined && localPath(checkpoints, flink) === undefined;
-  const hasFinished = application.end?.outcome === "finished" || lines.includes("finished");
-  const trustsLog = isRemote && !hasFinished && retainsCheckpoint(application, flink);
-  const newest = facts.find(({ kind }) => kind === "stored" || kind === "checkpoint" && trustsLog);
+  const facts = (...kinds: string[]) =>
+    lines.flatMap((line) => {
+      const [, kind = "", number, time, path] = /^(\w+) (\d+)(?: (\d+))?(?: (.+))?$/.exec(line) ??
+        [];
+      return kinds.includes(kind)
+        ? [{ number: Number(number), timeMs: Number(time) || undefined, path }]
+        : [];
+    }).sort((one, other) => other.number - one.number);
+  const { checkpoints: directory } = stateDirectories(application, flink);
   return {
-    newest: newest && {
-      number: newest.number,
-      path: newest.path
-        ? `file:${newest.path}`
-        : `${checkpoints}/${application.jobId}/chk-${newest.number}`,
-    },
-    hasFinished,
-    firstNumber: Number(/^first (\d+)$/m.exec(lines.join("\n"))?.[1]) || undefined,
-    lastNumber: facts[0]?.number ?? (lines.includes("logged") ? 0 : undefined),
+    stored: facts("stored").map(({ path = "", ...point }) => (
+      { ...point, path: `file:${path}` }
+    )),
+    logged: facts("checkpoint"),
+    finalNumber: facts("final")[0]?.number,
+    originNumber: facts("origin")[0]?.number,
+    savepointNumber: facts("savepoint", "stop")[0]?.number,
+    stopNumber: facts("stop")[0]?.number,
+    hasFailedWithoutJob: lines.includes("failed-without-job"),
+    directory,
+    isListed: directory !== undefined && localPath(directory, flink) !== undefined,
+    isRetained: retainsCheckpoint(application, flink),
+    hasFinished: application.end?.outcome === "finished" || lines.includes("finished"),
     exception: rootCause(lines.flatMap((line) => /^trace (.*)/.exec(line)?.[1] ?? []).join("\n")),
   };
 }

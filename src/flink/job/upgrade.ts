@@ -9,6 +9,7 @@
  * the new job may have committed output, so the way back is open only if it certainly has none.
  * @module
  */
+import { duration } from "../../base/text/phrases.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { OperationError } from "../../hosts/errors.ts";
 import type { Output } from "../../hosts/host_calls.ts";
@@ -19,15 +20,19 @@ import {
   isSameList,
   newApplication,
   randomId,
+  type RestorePoint,
   type Upgrade,
 } from "../application.ts";
 import { incomplete, refusal } from "../errors.ts";
+import type { FlinkInstallation } from "../installation.ts";
 import type { JobControl } from "./control.ts";
 import type { ApplicationHosts, JarFile } from "./hosts.ts";
+import { type LastState, lastStateOf } from "./last_state.ts";
+import { requireRestorable, requireUsableArguments, requireWayBack } from "./preflight.ts";
 import type { ApplicationStore } from "./store.ts";
-import type { Traces } from "./traces.ts";
 
 export interface JobAccess {
+  flink: FlinkInstallation;
   /** Locked by the caller. */
   store: ApplicationStore;
   hosts: Pick<ApplicationHosts, keyof ApplicationHosts>;
@@ -44,7 +49,10 @@ export interface JobRequest {
 }
 
 type Upgrading = Application & { upgrade: Upgrade };
+type Origin = Pick<RestorePoint, "path" | "timeMs">;
 type Options = JobAccess & JobRequest;
+
+const DAY_MS = 86_400_000;
 
 /** A step that ends the upgrade without success returns the error. One that throws can be repeated. */
 const STEPS: Record<
@@ -84,7 +92,7 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   // One that was stopped before its first checkpoint may be unable to start.
   const continues = !hasEnded(application) &&
     (await control.isRunning() ||
-      !upgrade && (await tracesOf(application, access)).lastNumber !== 0);
+      !upgrade && (await examine(application, access)).kind !== "origin");
   if (continues) {
     throw refusal(
       "The application has not ended. If it is stopped, masterd start-cluster continues it",
@@ -95,20 +103,25 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   const origin = await chooseOrigin(application, { ...access, from });
   if (upgrade === undefined) {
     await hosts.requireJars(program, "To resume it with these, run masterd job upgrade");
-  } else if (upgrade.step !== "starting" || origin === upgrade.savepoint) {
+  } else if (upgrade.step !== "starting" || origin.path === upgrade.savepoint) {
     output.print("Giving up the unfinished upgrade.");
     program = upgrade.from;
   }
+  requireRestorable(program, access.flink);
   await store.update(application, { end: application.end ?? endedNow("ended") });
   await control.stopDaemons();
   if (upgrade) await hosts.install(program, upgrade.to);
   const next = newApplication(
     program.jars ? program : await hosts.program(program.arguments),
-    origin,
+    origin.path,
   );
   await store.forgetJob(application);
-  await store.replace(application, next);
-  output.print(`Resuming the application from ${shown(origin)}, as job ${next.jobId}.`);
+  await store.replace(application, { ...next, originMs: origin.timeMs });
+  output.print(
+    `Resuming the application from ${shown(origin.path)}, as job ${next.jobId}. ${
+      ageOf(origin.timeMs)
+    }.`,
+  );
   const { failure } = await run(next, access);
   if (failure) {
     throw incomplete(
@@ -119,24 +132,37 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
 }
 
 async function begin(application: Application, options: Options): Promise<void> {
-  const { store, hosts, control, output, jar } = options;
+  const { flink, store, hosts, control, output, jar } = options;
   const program = application.program ?? refuseUnrecorded();
   const isEnded = hasEnded(application) || !await control.isRunning();
   if (options.from && !isEnded) {
     throw refusal("--from is only for an application that has ended or is stopped");
   }
   await control.requireReady(isEnded ? undefined : application);
-  const savepoint = isEnded ? await chooseOrigin(application, options) : undefined;
+  const origin = isEnded ? await chooseOrigin(application, options) : undefined;
   const from = program.jars ? program : await hosts.program(program.arguments);
   const to = await hosts.program(options.arguments ?? program.arguments, jar);
+  requireUsableArguments({ from, to }, flink);
+  requireRestorable(to, flink);
+  if (!isEnded) {
+    requireWayBack(from, { flink, hasChangelog: await control.hasChangelog(application) });
+  }
   const path = Object.keys(to.jars).find((path) => to.jars[path] === jar?.sum);
   if (jar) output.print(`Staging ${jar.file} on all hosts, to replace ${path}.`);
-  await hosts.stage({ from, to }, jar).catch((error) => {
-    throw error instanceof OperationError ? refusal(error.message.replace(/\.$/, "")) : error;
-  });
+  await hosts.stage({ from, to }, jar).then(() => hosts.checkStaged({ from, to })).catch(
+    (error) => {
+      throw error instanceof OperationError ? refusal(error.message.replace(/\.$/, "")) : error;
+    },
+  );
   await store.update(application, {
     ...isEnded && { end: application.end ?? endedNow("ended") },
-    upgrade: { step: isEnded ? "installing" : "stopping", id: randomId(), from, to, savepoint },
+    upgrade: {
+      step: isEnded ? "installing" : "stopping",
+      id: randomId(),
+      from,
+      to,
+      ...origin && asSavepoint(origin),
+    },
   });
 }
 
@@ -165,7 +191,7 @@ async function stopOldJob(application: Upgrading, options: Options): Promise<Err
       return new OperationError(`The savepoint has failed, and the old job continues: ${failure}`);
     }
     // Flink exits once it has given this answer.
-    upgrade = { ...upgrade, savepoint: location };
+    upgrade = { ...upgrade, savepoint: location, savepointMs: Date.now() };
     await store.update(application, { upgrade });
     await control.cleanedUp();
   }
@@ -175,7 +201,7 @@ async function stopOldJob(application: Upgrading, options: Options): Promise<Err
     upgrade: {
       ...upgrade,
       step: "installing",
-      savepoint: upgrade.savepoint ?? await chooseOrigin(ended, options),
+      ...upgrade.savepoint === undefined && asSavepoint(await chooseOrigin(ended, options)),
     },
   });
 }
@@ -194,6 +220,7 @@ async function install(
   await hosts.install(program, other);
   await store.replace(application, {
     ...newApplication(program, upgrade.savepoint),
+    originMs: upgrade.savepointMs,
     upgrade: { ...upgrade, step: isBack ? "restarting" : "starting" },
   });
 }
@@ -201,31 +228,39 @@ async function install(
 async function startNewJob(application: Upgrading, options: Options): Promise<Error | void> {
   const { store, hosts, control, output } = options;
   const { upgrade, jobId } = application;
-  output.print(`Starting the new job ${jobId} from ${shown(upgrade.savepoint)}.`);
-  const { failure } = await run(application, options);
+  output.print(
+    `Starting the new job ${jobId} from ${shown(upgrade.savepoint)}. ${
+      ageOf(upgrade.savepointMs)
+    }.`,
+  );
+  const { failure } = await run(application, options, { givesUp: true });
   if (failure === undefined) {
-    await hosts.keepCopies(upgrade.to);
+    await hosts.keepCopies(upgrade.to, upgrade.from);
     await store.update(application, { upgrade: undefined });
     return output.print("The application was upgraded.");
   }
   output.print(`The new job has failed: ${failure}`);
-  let traces = await tracesOf(application, options);
-  if (traces.lastNumber === 0) {
-    // Until it is stopped, it can still complete one.
+  let state = await examine(application, options);
+  if (state.kind === "origin") {
+    // Until it is stopped, it can still complete a checkpoint. If it does, it is the only job that may run.
     await control.stopDaemons();
-    traces = await tracesOf(application, options);
+    state = await examine(application, options);
+    if (state.kind !== "origin" && !hasEnded(await store.read())) await control.startDaemons();
   }
-  const cause = traces.exception ?? failure;
-  if (traces.lastNumber === 0) {
+  const cause = state.exception ?? failure;
+  if (state.kind === "origin") {
     const end = { ...endedNow("failed"), exception: cause };
     return await store.update(application, {
       end,
       upgrade: { ...upgrade, step: "reverting", cause },
     });
   }
-  if (traces.lastNumber === undefined) {
+  if (state.kind === "unknown" && !state.hasCheckpoint) {
     return incomplete(
-      `The new job has failed (${cause}), and the logs do not show whether it has completed a checkpoint. To go back, ` +
+      `The new job has failed (${cause}), and it is unknown whether it has completed a checkpoint. ` +
+        `If there is none in ${
+          shown(state.directory ?? "its directory for checkpoints")
+        }, go back: ` +
         `run masterd stop-cluster and masterd job resume --from ${shown(upgrade.savepoint)}`,
     );
   }
@@ -237,8 +272,12 @@ async function startNewJob(application: Upgrading, options: Options): Promise<Er
 
 async function restartOldJob(application: Upgrading, options: Options): Promise<Error> {
   const { store, output } = options;
-  const { savepoint, cause } = application.upgrade;
-  output.print(`Starting the previous job as ${application.jobId} from ${shown(savepoint)}.`);
+  const { savepoint, savepointMs, cause } = application.upgrade;
+  output.print(
+    `Starting the previous job as ${application.jobId} from ${shown(savepoint)}. ${
+      ageOf(savepointMs)
+    }.`,
+  );
   output.printError("masterd: warning: output that the new job has written may repeat");
   const { failure } = await run(application, options);
   await store.update(application, { upgrade: undefined });
@@ -250,63 +289,75 @@ async function restartOldJob(application: Upgrading, options: Options): Promise<
 async function run(
   application: Application,
   { hosts, control }: JobAccess,
+  waiting?: { givesUp: boolean },
 ): Promise<{ failure?: string }> {
   if (application.end === undefined) {
     await hosts.requireJars(application.program, "Put them back from masterd-jars");
     await control.startDaemons();
   }
-  return await control.firstCheckpoint(application);
+  return await control.firstCheckpoint(application, waiting);
 }
 
-/** A JobManager can die between the pointer to a checkpoint and the line in its log. */
-async function tracesOf(application: Application, { store, hosts }: JobAccess): Promise<Traces> {
-  const stored = await store.lastCheckpoint(application);
+/** The last state of the job, and why it has failed. The record is read again, because supervisors add to it. */
+async function examine(
+  started: Application,
+  { store, hosts }: JobAccess,
+): Promise<LastState & { exception?: string }> {
+  const pointer = await store.lastCheckpoint(started);
+  const application = (await store.read())!;
   const traces = await hosts.traces(application);
-  const { firstNumber = 1, lastNumber } = traces;
-  // The logs of the last leader can be gone, for example with its host.
-  const recorded = application.end?.restorePoint;
-  if (recorded && !traces.hasFinished && recorded.number > (lastNumber ?? 0)) {
-    return { ...traces, newest: recorded, lastNumber: recorded.number };
-  }
-  if (lastNumber === undefined || stored < firstNumber) return traces;
-  return { ...traces, lastNumber: Math.max(lastNumber, stored) };
+  return { ...lastStateOf(application, { ...traces, pointer }), exception: traces.exception };
 }
 
 /** The next start replaces the record, and with it what is known about the last state. */
-async function chooseOrigin(application: Application, options: Options): Promise<string> {
-  const origin = options.from ?? await lastState(application, options);
-  await options.hosts.requireState(origin);
-  const left = application.end?.restorePoint?.path;
-  if (options.from && left && left !== origin) {
-    options.output.print(`Job ${application.jobId} has left its state in ${shown(left)}.`);
+async function chooseOrigin(application: Application, options: Options): Promise<Origin> {
+  const { from, hosts, output } = options;
+  const { jobId, end, progress, origin, originMs } = application;
+  const left = end?.restorePoint ?? progress?.checkpoint;
+  const known = [left, { path: origin, timeMs: originMs }].find((one) => one?.path === from);
+  const { path, timeMs } = from
+    ? { path: from, timeMs: known?.timeMs }
+    : await lastState(application, options);
+  const writtenMs = await hosts.requireState(path);
+  if (from && left?.path && left.path !== from) {
+    output.print(`The newest known state of job ${jobId} is ${shown(left.path)}.`);
   }
-  return origin;
+  return { path, timeMs: timeMs ?? writtenMs };
 }
 
-async function lastState(
-  application: Application,
-  access: JobAccess,
-): Promise<string> {
-  const { upgrade, origin, jobId } = application;
+async function lastState(application: Application, access: JobAccess): Promise<Origin> {
+  const { upgrade, origin, originMs, jobId } = application;
   const hasRunSince = upgrade?.step === "starting" || upgrade?.step === "restarting";
-  if (upgrade?.savepoint && !hasRunSince) return upgrade.savepoint;
-  const { newest, lastNumber, hasFinished } = await tracesOf(application, access);
-  if (lastNumber === 0 && origin && !hasFinished) {
-    return origin;
+  if (upgrade?.savepoint && !hasRunSince) {
+    return { path: upgrade.savepoint, timeMs: upgrade.savepointMs };
   }
-  if (newest && newest.number === lastNumber) return newest.path;
-  // A job that has finished was probably stopped with a savepoint in another directory.
-  if (newest && !hasFinished) {
-    access.output.printError(
-      "masterd: warning: a later checkpoint or savepoint cannot be found, so output may repeat",
-    );
-    return newest.path;
-  }
-  const older = newest?.path ?? origin;
+  const state = await examine(application, access);
+  if (state.kind === "found") return state.point;
+  const start = origin ? { path: origin, timeMs: originMs } : undefined;
+  if (state.kind === "origin" && start) return start;
+  const { directory, seen = start } = state.kind === "unknown" ? state : {};
   throw refusal(
-    `Found no savepoint or retained checkpoint with the last state of job ${jobId}. If there is one, name it with --from` +
-      (older ? `; an earlier state is in ${shown(older)}` : ""),
+    `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. ` +
+      "Look for the savepoint with which the job was stopped, or else for the highest chk-NUMBER with a file _metadata " +
+      `in ${shown(directory ?? "its directory for checkpoints")}, and name it with --from` +
+      (seen?.path
+        ? `. The newest known state is ${shown(seen.path)}, which may be outdated or deleted. ${
+          ageOf(seen.timeMs)
+        }`
+        : ""),
   );
+}
+
+function asSavepoint({ path, timeMs }: Origin): Pick<Upgrade, "savepoint" | "savepointMs"> {
+  return { savepoint: path, savepointMs: timeMs };
+}
+
+function ageOf(timeMs: number | undefined): string {
+  if (timeMs === undefined) return "The age of this state is unknown";
+  const ageMs = Math.max(0, Date.now() - timeMs);
+  return `This state is ${
+    ageMs < 2 * DAY_MS ? duration(ageMs) : `${Math.floor(ageMs / DAY_MS)} days`
+  } old`;
 }
 
 function requireSameRequest(

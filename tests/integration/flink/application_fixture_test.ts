@@ -22,17 +22,29 @@ const UPGRADING = `{"format":1,"id":"${ID}","jobId":"${JOB_ID}",
 "upgrade":{"step":"reverting","id":"${ID}","savepoint":"file:/savepoint","cause":"Error: x",
 "from":{"arguments":["a"],"jars":{"/srv/job.jar":"aaaaaaaaaaaaaaaa"}},"to":{"arguments":["b"],"jars":{"lib/job.jar":"bbbbbbbbbbbbbbbb"}}}}`;
 
+/** As 0.3.0 writes the progress of a job, and the times of its states. Never change this. */
+const WITH_PROGRESS =
+  `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","origin":"s3://b/savepoint","originMs":1767323045000,
+"progress":{"wasSubmitted":true,"originNumber":5,"checkpoint":{"path":"s3://b/chk-6","number":6,"timeMs":1767323046000}},
+"end":{"outcome":"failed","time":"2026-01-02T03:04:08Z","restorePoint":{"path":"s3://b/chk-7","number":7,"timeMs":1767323047000,"isFinal":true}},
+"upgrade":{"step":"starting","id":"${ID}","savepoint":"s3://b/savepoint","savepointMs":1767323045000,"from":{"arguments":["a"]},"to":{"arguments":["b"]}}}`;
+
 Deno.test("stored records of a running and an ended application are read completely", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using zk = await open(server.address);
   for (
-    const [path, text] of Object.entries({ ...NODES, "/three.masterd-application": UPGRADING })
+    const [path, text] of Object.entries({
+      ...NODES,
+      "/three.masterd-application": UPGRADING,
+      "/progress.masterd-application": WITH_PROGRESS,
+    })
   ) {
     await zk.create(path, new TextEncoder().encode(text));
   }
   const read = async (namespace: string) =>
     (await readApplication(zk, namespace, { signal: testTimeout() }))?.application;
   assert.deepEqual(await read("/three"), { ...JSON.parse(UPGRADING), arguments: undefined });
+  assert.deepEqual(await read("/progress"), { ...JSON.parse(WITH_PROGRESS), arguments: undefined });
   const common = { format: 1, id: ID, jobId: JOB_ID };
   assert.deepEqual(await read("/one"), {
     ...common,

@@ -1,6 +1,19 @@
 import { dirname, join } from "node:path";
 import type { Environment } from "../../../src/config/environment.ts";
-import { loadFlink } from "../../../src/flink/installation.ts";
+import { type FlinkInstallation, loadFlink } from "../../../src/flink/installation.ts";
+import { ApplicationHosts } from "../../../src/flink/job/hosts.ts";
+import { localHost } from "../../../src/hosts/host.ts";
+import { sshSettings } from "../../../src/hosts/ssh.ts";
+
+/** This host as the only master. */
+export function hostsOf(flink: FlinkInstallation): ApplicationHosts {
+  return new ApplicationHosts(flink, {
+    daemons: [{ kind: "jobmanager", host: localHost("localhost"), instance: 8081 }],
+    ssh: sshSettings([], {}),
+    output: { print() {}, printError() {}, progress() {} },
+    signal: new AbortController().signal,
+  });
+}
 
 /** A directory with the configuration of a Flink. `HOME` in the settings stands for its path. */
 export async function flinkWith(

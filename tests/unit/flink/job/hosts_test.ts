@@ -1,23 +1,12 @@
 import assert from "node:assert/strict";
 import { readdirSync } from "node:fs";
-import { endedNow, mergedEnd, newApplication } from "../../../../src/flink/application.ts";
+import { endedNow, mergedEnd } from "../../../../src/flink/application.ts";
 import type { FlinkInstallation } from "../../../../src/flink/installation.ts";
 import { optionValues } from "../../../../src/flink/job/arguments.ts";
-import { ApplicationHosts, readJarFile } from "../../../../src/flink/job/hosts.ts";
+import { readJarFile } from "../../../../src/flink/job/hosts.ts";
 import { replacedJar } from "../../../../src/flink/job/jars.ts";
 import { addedSettings, RETENTION } from "../../../../src/flink/settings.ts";
-import { localHost } from "../../../../src/hosts/host.ts";
-import { sshSettings } from "../../../../src/hosts/ssh.ts";
-import { flinkWith } from "../installation.ts";
-
-function hostsOf(flink: FlinkInstallation): ApplicationHosts {
-  return new ApplicationHosts(flink, {
-    daemons: [{ kind: "jobmanager", host: localHost("localhost"), instance: 8081 }],
-    ssh: sshSettings([], {}),
-    output: { print() {}, printError() {}, progress() {} },
-    signal: new AbortController().signal,
-  });
-}
+import { flinkWith, hostsOf } from "../installation.ts";
 
 Deno.test("jars are staged without effect, installed, and put back", async () => {
   await using flink = await flinkWith([]);
@@ -49,8 +38,12 @@ Deno.test("jars are staged without effect, installed, and put back", async () =>
   await hosts.requireJars(from);
   await flink.write("my job-2.jar", "truncated");
   await assert.rejects(hosts.stage({ from, to }, jar), /incomplete/);
+  const copies = () => readdirSync(`${flink.homeDir}/masterd-jars`).length;
   await hosts.keepCopies(from);
-  assert.equal(readdirSync(`${flink.homeDir}/masterd-jars`).length, 3);
+  await hosts.keepCopies(from, to);
+  assert.equal(copies(), 4);
+  await hosts.keepCopies(from, { arguments: [], jars: { "lib/later.jar": "0".repeat(16) } });
+  assert.equal(copies(), 3);
 });
 
 Deno.test("a jar that the operator has exchanged is put back from its copy", async () => {
@@ -82,28 +75,6 @@ Deno.test("optionValues() ends at the arguments of the job", () => {
   );
 });
 
-Deno.test("in local storage, the complete checkpoint or savepoint with the highest number is the newest", async () => {
-  await using flink = await flinkWith([
-    "state.checkpoints.dir: file://HOME/c",
-    "state.savepoints.dir: HOME/s",
-  ]);
-  const application = newApplication({ arguments: [] });
-  const { jobId } = application;
-  await flink.write(`c/${jobId}/chk-99/part`);
-  for (
-    const [name, number] of [[`c/${jobId}/chk-9`, 9], [`s/savepoint-${jobId.slice(0, 6)}-a`, 10], [
-      `c/${jobId}/chk-11`,
-      11,
-    ]] as const
-  ) {
-    await flink.write(`${name}/_metadata`, "\0".repeat(15) + String.fromCharCode(number));
-    assert.deepEqual((await hostsOf(flink).traces(application)).newest, {
-      path: `file:${flink.homeDir}/${name}`,
-      number,
-    });
-  }
-});
-
 Deno.test("requireState() refuses a local path without metadata", async () => {
   await using flink = await flinkWith([]);
   const [hosts, path] = [hostsOf(flink), `${flink.homeDir}/my state`];
@@ -114,43 +85,26 @@ Deno.test("requireState() refuses a local path without metadata", async () => {
   }
 });
 
-Deno.test("for other storage, the logs show the last checkpoint, or that there was none", async () => {
-  await using flink = await flinkWith(["execution.checkpointing.dir: hdfs:///c/"]);
-  const application = newApplication({ arguments: [] });
-  const { jobId } = application;
-  const tracesOf = async (...messages: string[]) => {
-    await flink.write(
-      "log/flink-supervised-a-standalonejob-0-a.log",
-      ...messages.map((text) => `2026-01-02 03:04:05,678 INFO  a.B [] - ${text}`),
-    );
-    return await hostsOf(flink).traces(application);
+Deno.test("checkStaged() refuses a damaged jar, and one without the main class", async () => {
+  await using flink = await flinkWith([]);
+  const hosts = hostsOf(flink);
+  const archive = (name: string) => `PK\x03\x04\0${name}.class PK\x05\x06`;
+  await flink.write("lib/job.jar", archive("a/Job"));
+  const check = async (content: string, name: string, previous = "a.Job") => {
+    await flink.write("job.jar", content);
+    const jar = await readJarFile(`${flink.homeDir}/job.jar`);
+    const change = {
+      from: await hosts.program(["-j", previous]),
+      to: await hosts.program(["-j", name], jar),
+    };
+    await hosts.stage(change, jar);
+    await hosts.checkStaged(change);
   };
-  assert.equal((await tracesOf("Completed checkpoint 1 for job 1234")).lastNumber, undefined);
-  assert.equal((await tracesOf(jobId)).lastNumber, 0);
-  const log = [
-    `Reset the checkpoint ID of job ${jobId} to 6.`,
-    `Completed checkpoint 7 for job ${jobId} (1 bytes)`,
-    `Triggering checkpoint 8 (type=SavepointType{}) @ 1 for job ${jobId}.`,
-    `Completed checkpoint 8 for job ${jobId} (1 bytes)`,
-  ];
-  assert.deepEqual(
-    await tracesOf(
-      ...log,
-      "Application failed unexpectedly:\na.BException: outer\n\tat a\nCaused by: java.io.IOException: down",
-      `Job ${jobId} reached terminal state FAILED.\na.FlinkException: Job recovery is not needed.`,
-    ),
-    {
-      newest: { path: `hdfs:///c/${jobId}/chk-7`, number: 7 },
-      firstNumber: 6,
-      lastNumber: 8,
-      hasFinished: false,
-      exception: "IOException: down",
-    },
-  );
-  assert.equal(
-    (await tracesOf(...log, `Job ${jobId} reached terminal state FINISHED.`)).newest,
-    undefined,
-  );
+  await check(archive("b/Job$Main"), "b.Job$Main");
+  await assert.rejects(check("<html>Not found", "a.Job"), /lib\/job.jar is not a jar/);
+  await assert.rejects(check(archive("b/Job"), "a.Job"), /main class a.Job/);
+  await assert.rejects(check(archive("b/Job"), "Job"), /main class Job/);
+  await check(archive("b/Library"), "elsewhere.Job", "elsewhere.Job");
 });
 
 Deno.test("mergedEnd() keeps what the last leader knows, in either order", () => {

@@ -6,6 +6,7 @@ import {
   type Program,
 } from "../../../../src/flink/application.ts";
 import { chooseMode } from "../../../../src/flink/application_start.ts";
+import { recordProgress } from "../../../../src/flink/job/progress.ts";
 import { ApplicationStore } from "../../../../src/flink/job/store.ts";
 import type { Traces } from "../../../../src/flink/job/traces.ts";
 import { type JobAccess, resumeJob, upgradeJob } from "../../../../src/flink/job/upgrade.ts";
@@ -18,8 +19,8 @@ const sumOf = (program?: Program) => program!.jars!["lib/job.jar"]!;
 const withJar = (sum: string) => ({ jar: { file: "job.jar", sum } });
 
 /** A running application. Its effect with the number `crashAt` takes place, but the command does not learn that. */
-async function application({ crashAt = 0, version = "1.20.5" } = {}) {
-  await using flink = await flinkWith([], { version });
+async function application({ crashAt = 0, version = "1.20.5", settings = [] as string[] } = {}) {
+  await using flink = await flinkWith(settings, { version });
   const zk = new FakeZooKeeper();
   const store = new ApplicationStore(zk.asZooKeeper, { flink, signal });
   const first = newApplication({ arguments: ["one"], jars: { "lib/job.jar": OLD } });
@@ -29,13 +30,14 @@ async function application({ crashAt = 0, version = "1.20.5" } = {}) {
     isRunning: true,
     effects: 0,
     runs: new Map<string, string>(),
-    ofFirst: {} as Traces,
-    ofLater: { firstNumber: 6, lastNumber: 0 } as Traces,
+    ofFirst: {} as Partial<Traces>,
+    ofLater: { originNumber: 5 } as Partial<Traces>,
   };
   const effect = <T>(result?: T) =>
     ++world.effects === crashAt ? Promise.reject(new Error("crash")) : Promise.resolve(result!);
   const nothing = () => effect<void>();
   const access: JobAccess = {
+    flink,
     store,
     output: { print() {}, printError() {} },
     hosts: {
@@ -44,21 +46,24 @@ async function application({ crashAt = 0, version = "1.20.5" } = {}) {
       requireJars: (program) => effect(assert.equal(world.jar, sumOf(program))),
       keepCopies: nothing,
       stage: nothing,
-      requireState: (url) => effect(assert.notEqual(url, "/typo")),
+      checkStaged: nothing,
+      requireState: (url) => effect(void assert.notEqual(url, "/typo")),
       async install(program) {
         assert.ok(!world.isRunning && (await store.read())!.end);
         await effect(world.jar = sumOf(program));
       },
-      traces: ({ id }) => effect(id === first.id ? world.ofFirst : world.ofLater),
+      traces: ({ id }) =>
+        effect({ stored: [], logged: [], ...id === first.id ? world.ofFirst : world.ofLater }),
     },
     control: {
       isRunning: () => effect(world.isRunning),
       requireReady: nothing,
+      hasChangelog: () => effect(false),
       cleanedUp: nothing,
       async stopWithSavepoint(running: Application) {
         world.ofFirst = {
-          newest: { path: "/savepoint", number: 5 },
-          lastNumber: 5,
+          stored: [{ path: "/savepoint", number: 5 }],
+          stopNumber: 5,
           hasFinished: true,
         };
         await store.update(running, { end: endedNow("finished") });
@@ -139,6 +144,7 @@ Deno.test("upgradeJob() does not go back behind a checkpoint that completes duri
     message: /after a checkpoint/,
   });
   assert.equal(cluster.world.jar, BROKEN);
+  assert.ok(cluster.world.isRunning);
 });
 
 Deno.test("after an unclear outcome, only the operator goes back", async () => {
@@ -152,7 +158,7 @@ Deno.test("after an unclear outcome, only the operator goes back", async () => {
   );
   await assert.rejects(upgradeJob({ from: "/other" }, cluster), /without --from/);
   cluster.world.isRunning = false;
-  await assert.rejects(resumeJob({}, cluster), /earlier state is in \/savepoint/);
+  await assert.rejects(resumeJob({}, cluster), /newest known state is \/savepoint/);
   await resumeJob({ from: "/savepoint" }, cluster);
   assert.equal(cluster.runs().at(-1), `${OLD} --fromSavepoint /savepoint one`);
 });
@@ -162,10 +168,19 @@ Deno.test("resumeJob() needs an ended job and its last state", async () => {
   await assert.rejects(resumeJob({}, cluster), /has not ended/);
   await cluster.zk.delete("/flink/default/masterd-arguments");
   await assert.rejects(resumeJob({}, cluster), /Found no savepoint/);
-  cluster.world.ofFirst = { newest: { path: "/old", number: 2 }, lastNumber: 7, hasFinished: true };
-  await assert.rejects(resumeJob({}, cluster), /earlier state is in \/old/);
-  cluster.world.ofFirst = { newest: { path: "/chk-7", number: 7 }, lastNumber: 7 };
+  cluster.world.ofFirst = {
+    stored: [{ path: "/old", number: 2 }],
+    stopNumber: 7,
+    hasFinished: true,
+  };
+  await assert.rejects(resumeJob({}, cluster), /newest known state is \/old/);
+  cluster.world.ofFirst = {
+    stored: [{ path: "/chk-7", number: 7, timeMs: Date.now() - 21.5 * 86_400_000 }],
+  };
+  const lines: string[] = [];
+  cluster.output.print = (line) => void lines.push(line);
   await resumeJob({}, cluster);
+  assert.match(lines[0]!, /chk-7.*21 days old/);
   assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
 });
 
@@ -173,12 +188,55 @@ Deno.test("the recorded checkpoint outlives a mistyped --from, and the logs of t
   const cluster = await application();
   await cluster.store.update(cluster.first, {
     origin: "/old",
-    end: { ...endedNow("failed"), restorePoint: { path: "/chk-7", number: 7 } },
+    end: { ...endedNow("failed"), restorePoint: { path: "/chk-7", number: 7, isFinal: true } },
   });
-  cluster.world.ofFirst = { lastNumber: 0 };
   for (const act of [resumeJob, upgradeJob]) await assert.rejects(act({ from: "/typo" }, cluster));
   await resumeJob({}, cluster);
   assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
+});
+
+Deno.test("upgradeJob() refuses what cannot start before it stops the job", async () => {
+  const cluster = await application();
+  await cluster.store.update(cluster.first, {
+    program: { ...cluster.first.program, arguments: ["-j", "Job"] },
+  });
+  const before = await cluster.store.read();
+  const refuses = (args: string[], message: RegExp) =>
+    assert.rejects(upgradeJob({ arguments: args }, cluster), { exitCode: 1, message });
+  await refuses(["--input", "a"], /Begin them with --job-classname Job/);
+  await refuses(["--job-classname"], /needs a value/);
+  await refuses(["--jars", "/typo.jar"], /typo.jar, which the masters do not have/);
+  await refuses(
+    ["-Dstate.backend.changelog.enabled=TRUE", "-j", "Job"],
+    /changelog.enabled to false/,
+  );
+  cluster.control.hasChangelog = () => Promise.resolve(true);
+  await refuses(["-j", "Job"], /could not go back/);
+  assert.deepEqual(await cluster.store.read(), before);
+});
+
+Deno.test("with the state changelog, neither an upgrade nor a resume starts a job", async () => {
+  const cluster = await application({ settings: ["state.changelog.enabled: true"] });
+  await assert.rejects(upgradeJob({}, cluster), /changelog.*Nothing was changed/);
+  await cluster.store.update(cluster.first, { end: endedNow("failed") });
+  await assert.rejects(resumeJob({ from: "/chk-7" }, cluster), /changelog.*Nothing was changed/);
+  assert.deepEqual(cluster.runs(), []);
+});
+
+Deno.test("recordProgress() writes only news, and never goes back", async () => {
+  const { zk: { asZooKeeper: zk }, store, first } = await application();
+  const poll = async (number: number) => {
+    const askLeader = () => Promise.resolve({ checkpoint: { path: `/chk-${number}`, number } });
+    await recordProgress(zk, { namespace: "/flink/default", askLeader, signal });
+    const { wasSubmitted, checkpoint } = (await store.read())!.progress!;
+    const { version } = (await zk.exists("/flink/default.masterd-application", { signal }))!;
+    return [version, wasSubmitted, checkpoint?.number];
+  };
+  assert.deepEqual(await poll(1), [1, false, undefined]);
+  await zk.createPath(`/flink/default/jobs/${first.jobId}/checkpoints`, { signal });
+  for (const number of [7, 7, 6]) assert.deepEqual(await poll(number), [2, true, 7]);
+  await store.forgetJob(first);
+  assert.deepEqual(await poll(8), [3, true, 8]);
 });
 
 Deno.test("one command at a time changes an application", async () => {

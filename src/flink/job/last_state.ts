@@ -1,0 +1,124 @@
+/**
+ * Decides which state of a job is its last one. A resume and the rollback of an upgrade both depend on that, because a
+ * start from an earlier state repeats output that is already committed.
+ *
+ * Most evidence only shows that the job got at least so far: the recorded progress lags, and any log can be missing.
+ * Three things show that it got no further:
+ *
+ * - Flink's pointer in ZooKeeper, which exists until the job ends.
+ * - The log of the JobManager under which the job has ended, or what its supervisor has recorded from that log.
+ * - A checkpoint in storage that can be listed, because Flink deletes the older checkpoints first.
+ * @module
+ */
+import type { Application, RestorePoint } from "../application.ts";
+import type { Traces } from "./traces.ts";
+
+export type LastState =
+  /** The job has certainly completed no checkpoint or savepoint. */
+  | { kind: "origin" }
+  | { kind: "found"; point: RestorePoint }
+  /** `seen` is the newest state that is known. Flink may have deleted it. */
+  | { kind: "unknown"; hasCheckpoint: boolean; seen?: RestorePoint; directory?: string };
+
+export interface Evidence extends Traces {
+  /** The number of the checkpoint that a leader would recover; 0 if there is none, absent if Flink has no such node. */
+  pointer?: number;
+}
+
+/** The result holds only as long as the job does not run. */
+export function lastStateOf(application: Application, evidence: Evidence): LastState {
+  const { end, progress } = application;
+  const { stored, logged, savepointNumber = 0, stopNumber = 0, hasFinished, directory } = evidence;
+  const recorded = end?.restorePoint;
+  const known = [...stored, recorded ?? [], progress?.checkpoint ?? []].flat();
+  const completed = Math.max(
+    highest(logged),
+    progress?.checkpoint?.number ?? 0,
+    recorded && isCheckpoint(recorded) ? recorded.number : 0,
+  );
+  const final = finalCheckpoint(application, evidence, completed);
+  const reached = Math.max(completed, final ?? 0, stopNumber);
+
+  // Flink deletes the checkpoints of a job that has finished, and the savepoint of a stop has committed output.
+  const point = hasFinished || stopNumber > (final ?? completed)
+    ? stored.find(({ number }) => number === stopNumber && number === reached)
+    : lastOfUnfinished(application, evidence, { final, reached });
+  if (point) return found(point);
+  const isRecordValid = !hasFinished || end?.outcome === "finished";
+  if (recorded?.isFinal && isRecordValid && recorded.number >= reached) return found(recorded);
+
+  const hasCheckpoint = Math.max(reached, savepointNumber, highest(known)) > 0;
+  if (final === 0 && !hasCheckpoint && !hasFinished) return { kind: "origin" };
+  const seen = [...known, checkpointOf(completed, application, evidence) ?? []].flat()
+    .sort((one, other) => other.number - one.number)[0];
+  return { kind: "unknown", hasCheckpoint, seen, directory };
+}
+
+/** The number of the job's last checkpoint; 0 if it has none of its own, and undefined if nothing proves either. */
+function finalCheckpoint(
+  application: Application,
+  evidence: Evidence,
+  completed: number,
+): number | undefined {
+  const { origin, progress } = application;
+  const { pointer, finalNumber, originNumber = progress?.originNumber } = evidence;
+  const number = pointer
+    ? Math.max(pointer, finalNumber ?? 0)
+    : finalNumber ?? (hasNeverRun(application, evidence) ? 0 : undefined);
+  if (number === undefined || number < completed) return undefined;
+  // Flink stores the origin like a checkpoint of the job.
+  if (originNumber !== undefined) return number > originNumber ? number : 0;
+  return number === 0 || completed > 0 || origin === undefined ? number : undefined;
+}
+
+/** Flink also has no pointer after it has cleaned up, so this needs a supervisor that has watched the job. */
+function hasNeverRun(
+  { end, arguments: args, progress }: Application,
+  { pointer, hasFailedWithoutJob }: Evidence,
+): boolean {
+  if (progress === undefined) return false;
+  if (end === undefined && args !== undefined) return pointer === 0 || !progress.wasSubmitted;
+  return !progress.wasSubmitted && hasFailedWithoutJob === true;
+}
+
+/** The last checkpoint, or a savepoint that has followed it. */
+function lastOfUnfinished(
+  application: Application,
+  evidence: Evidence,
+  { final, reached }: { final?: number; reached: number },
+): RestorePoint | undefined {
+  const { stored, savepointNumber } = evidence;
+  if (final !== undefined) {
+    return stored.find(({ number }) => number === savepointNumber && number > final) ??
+      checkpointOf(final, application, evidence);
+  }
+  // A savepoint alone proves nothing: Flink may have deleted all checkpoints that have followed it.
+  if (!stored.some((one) => isCheckpoint(one) && one.number >= reached)) return undefined;
+  return stored.find(({ number }) => number === highest(stored));
+}
+
+/** The checkpoint with this number, if it can still exist. */
+function checkpointOf(
+  number: number,
+  { progress }: Application,
+  { stored, logged, directory, isListed, isRetained, pointer }: Evidence,
+): RestorePoint | undefined {
+  if (isListed) return stored.find((one) => one.number === number);
+  if (number === 0 || !directory || !isRetained && number !== pointer) return undefined;
+  const timed = [...logged, progress?.checkpoint].find((one) =>
+    one?.number === number && one.timeMs
+  );
+  return { number, path: `${directory}/chk-${number}`, timeMs: timed?.timeMs };
+}
+
+function found({ path, number, timeMs }: RestorePoint): LastState {
+  return { kind: "found", point: { path, number, timeMs, isFinal: true } };
+}
+
+function isCheckpoint({ path }: RestorePoint): boolean {
+  return /\/chk-\d+$/.test(path);
+}
+
+function highest(points: readonly { number: number }[]): number {
+  return Math.max(0, ...points.map(({ number }) => number));
+}
