@@ -95,7 +95,7 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
       isContinued: continued !== undefined,
     });
     try {
-      return await lead(zk, { node, switchover }, options, latchOptions);
+      return await awaitTurnAndConfirm(zk, { node, switchover }, options, latchOptions);
     } catch (error) {
       if (continued === undefined) options.member?.standBy();
       await switchover[Symbol.asyncDispose]();
@@ -121,7 +121,8 @@ export async function campaign(zk: ZooKeeper, options: CampaignOptions): Promise
   }
 }
 
-async function lead(
+/** Waits until this latch node is first and may take over, and then confirms the lease with a write. */
+async function awaitTurnAndConfirm(
   zk: ZooKeeper,
   { node, switchover }: { node: LatchNode; switchover: SwitchoverCandidate },
   options: CampaignOptions,

@@ -1,3 +1,4 @@
+/** Takes a master through its phases: from standby to leader, and back. ARCHITECTURE.md has their diagram. */
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
@@ -61,7 +62,7 @@ export async function takePartInElections(
   let pause = backoff(pauses);
   while (true) {
     try {
-      await leadOnce(candidate, signal);
+      await runCandidacy(candidate, signal);
       pause = backoff(pauses);
     } catch (error) {
       if (signal.aborted) throw signal.reason;
@@ -73,17 +74,17 @@ export async function takePartInElections(
   }
 }
 
-/** Waits until this master is elected, leads, and then releases leadership. */
-async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<void> {
+/** One election, and the term that follows it. While this master waits, operators can force other terms. */
+async function runCandidacy(candidate: Candidate, signal: AbortSignal): Promise<void> {
   const { command, logger } = candidate;
   signal.throwIfAborted();
   await command?.untilClean(signal);
-  const elected = campaign(candidate, signal);
+  const elected = winElection(candidate, signal);
   while (true) {
     const leadership = await standBy(elected, candidate, signal);
-    if (!leadership.isForced) return await hold(leadership, candidate, signal);
+    if (!leadership.isForced) return await holdAndRelease(leadership, candidate, signal);
     // The campaign continues meanwhile, so no error and no cleanup may keep its result waiting.
-    await hold(leadership, candidate, signal).catch((error) => {
+    await holdAndRelease(leadership, candidate, signal).catch((error) => {
       if (!signal.aborted) logger.warn("the forced takeover has failed", { error });
     });
     const decided = new AbortController();
@@ -93,7 +94,7 @@ async function leadOnce(candidate: Candidate, signal: AbortSignal): Promise<void
 }
 
 /** Leads until the term ends, and then releases leadership. */
-async function hold(
+async function holdAndRelease(
   leadership: Leadership,
   candidate: Candidate,
   signal: AbortSignal,
@@ -106,7 +107,7 @@ async function hold(
     fitness.onElected();
     observer?.elected?.(leadership);
     workers.open(leadership);
-    const end = await serveTerm(leadership, candidate, signal);
+    const end = await superviseTerm(leadership, candidate, signal);
     observer?.leadershipEnded?.(leadership, end);
     if (end.kind === "gave-up") {
       gaveUp = { reason: end.defect.reason, coolDownMs: fitness.onGaveUp(end.defect) };
@@ -120,8 +121,8 @@ async function hold(
   if (gaveUp) logger.error("gave up leadership", gaveUp);
 }
 
-/** Leads under one signal, so that whatever ends a leadership ends each of its phases. */
-async function serveTerm(
+/** Combines everything that can end a term into one signal, which stops the service. Returns why it ended. */
+async function superviseTerm(
   leadership: Leadership,
   candidate: Candidate,
   signal: AbortSignal,
@@ -148,7 +149,7 @@ async function serveTerm(
   if (worst?.level === "barred") return { kind: "gave-up", defect: worst };
   candidate.role.enter({ kind: "elected", term });
   try {
-    const stop = await lead(term, candidate).catch((error) => {
+    const stop = await provideService(term, candidate).catch((error) => {
       if (!(error instanceof GiveUpError)) throw error;
     });
     const { reason } = term.ended;
@@ -170,13 +171,14 @@ async function standBy(
   return await (services.takeover?.race(elected) ?? elected);
 }
 
-async function campaign(
+async function winElection(
   { services, address, state, command, fitness, role, observer }: Candidate,
   signal: AbortSignal,
 ): Promise<Leadership> {
   const participant = formatHostPort({ host: address.host, port: address.webuiPort });
   const onQueued = () => fitness.onError(undefined);
-  // Only ZooKeeper has a queue, out of which the campaign keeps a barred master.
+  // A barred master must not be elected. With ZooKeeper, the campaign keeps it out of the queue.
+  // The other modes do not know its fitness, so it waits here.
   if (services.connection.value.kind === "none") {
     while (fitness.worst?.level === "barred") await delay(BARRED_PAUSE_MS, { signal });
     onQueued();
@@ -204,7 +206,7 @@ async function campaign(
  * All steps of a leader, in order. Every step ends with the term. On return the command is stopped
  * first, then the other steps are undone; only after that may leadership be released.
  */
-async function lead(
+async function provideService(
   term: Term,
   candidate: Candidate,
 ): Promise<{ wasKilled?: boolean } | void> {
@@ -250,7 +252,10 @@ async function lead(
   return await end;
 }
 
-/** The pause between two runs of the command. If this master stays, the next run gets what a takeover provides. */
+/**
+ * The pause between two runs of the command, during which leadership may move. If this master still leads
+ * afterwards, it prepares the state for the next run, as it did for the first one.
+ */
 async function beforeRestart(
   term: Term,
   { moves, role, address }: Candidate,

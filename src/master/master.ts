@@ -1,6 +1,5 @@
-import { aborted } from "../base/async/abortable.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
-import { runTogether } from "../base/async/run_together.ts";
+import { runTasks } from "../base/async/run_together.ts";
 import { MAX_WORKERS } from "../diagnosis/cluster_document.ts";
 import { withoutReloads } from "../reload/live_configuration.ts";
 import type { Configuration } from "../config/configuration.ts";
@@ -14,18 +13,19 @@ import { AccessControl } from "./access/access_control.ts";
 import { openClusterWatch } from "./cluster_feed/open.ts";
 import { openMember } from "./failsafe_calls.ts";
 import { effectiveCommand } from "./open_command.ts";
-import { type MasterObserver, observeTogether } from "./master_observer.ts";
+import { observeTogether } from "./master_observer.ts";
 import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import { Notifications } from "./notify/notifications.ts";
 import { claimRpcServer, claimWebServer, connectionLimits, openCommandServer } from "./ports.ts";
 import { type Answer, rpcAnswer, webAnswer } from "./routes.ts";
 import { openSwitchoverService } from "../switchover/switchover_service.ts";
-import { WorkerRegistry } from "./worker_registry.ts";
+import { type WorkerChange, WorkerRegistry } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
 import { type OwnAddressOptions, verifyOwnAddress } from "./own_address.ts";
 import { requestStatus } from "../diagnosis/collect/master_status.ts";
 import { BoundMaster } from "./bound_master.ts";
+import { RunningMaster } from "./running_master.ts";
 import { openComponents } from "./components.ts";
 import { limitRepetitions } from "../base/log/repetitions.ts";
 
@@ -76,7 +76,8 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     ...(configuration.http.restTls && { scheme: "https" }),
     ...serviceAddressOn(host, configuration.service.address),
   };
-  // Promises need no ZooKeeper. During an outage, the steps below can take longer than the leader can wait.
+  // A leader in failsafe mode needs an answer from this master soon, but while ZooKeeper is down, opening the
+  // components takes long. So the member, which gives that answer without ZooKeeper, is opened first.
   const member = openMember({
     ...options,
     address: { host, port: web.port },
@@ -84,17 +85,18 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     web: webClient,
     tokenFile,
   });
-  const observers: MasterObserver[] = [];
-  const observer = observeTogether(observers, logger);
-  const workers = openWorkerRegistry(options, observer);
-  const master = new BoundMaster({
+  // The ports answer while the components are still being opened.
+  let running: RunningMaster | undefined = undefined;
+  const workers = openWorkerRegistry(options, (change) => observer.workerChanged?.(change));
+  const master: BoundMaster = new BoundMaster({
     ...options,
     member,
     address,
-    observer,
     workers,
     confinement,
     settings: () => applied.value,
+    onRoleChange: () => observer.roleChanged?.(),
+    running: () => running,
   });
   outageMs = () => master.fitness.outageMs;
 
@@ -116,8 +118,9 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     snapshot: watch.snapshot,
     logger: logger.named("notify"),
   });
-  observers.push(master.witness, metrics, watch.observer, notifications);
-  const state = () => master.components?.state;
+  const observers = [master.witness, metrics, watch.observer, notifications];
+  const observer = observeTogether(observers, logger);
+  const state = () => running?.components.state;
   const access = new AccessControl({
     tokenFile,
     isReadProtected,
@@ -129,7 +132,8 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
       link: (master) => webClient.link(master),
       status: (options) => master.status(options),
       role: () => master.role.name,
-      configuration: drift && (async () => master.withMissingFile(await drift.report())),
+      configuration: drift &&
+        (() => drift.report().then((report) => running?.withMissingFile(report) ?? report)),
       cluster: watch.calls,
       metrics: async () => metrics.read(await watch.findings()),
       switchovers,
@@ -157,7 +161,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     signal,
   });
   const onChange = isReadProtected ? watch.endStreams : undefined;
-  const { command } = components;
+  const { command, services: { zookeeper: source } } = components;
   const commandOf = (configuration: Configuration) => effectiveCommand(configuration, confinement)!;
   if (command) checks.push((next, signal) => command.tryHealthCheck(commandOf(next), signal));
   checks.push(() => Promise.resolve(notifications.reloaded()));
@@ -172,20 +176,17 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     ask: async (signal) =>
       (await requestStatus({ host, port: web.port }, { web: webClient, signal })).status?.node,
   };
-  await runTogether([
-    (signal) => applied.follow(reconfigure, signal),
-    (signal) =>
-      master.serve(components, { commandMemory: metrics.commandMemory, notifications }, signal),
-    (signal) => tokenFile?.watch({ logger, onChange }, signal) ?? aborted(signal),
-    (signal) => watch.audit.run(signal),
-    (signal) =>
-      components.services.zookeeper ? verifyOwnAddress(ownAddress, signal) : aborted(signal),
-    (signal) => command && drift ? drift.follow(command.state, signal) : aborted(signal),
-    (signal) => {
-      const source = components.services.zookeeper;
-      return source && drift ? drift.followKey({ source, logger }, signal) : aborted(signal);
-    },
-  ], signal);
+  const { commandMemory } = metrics;
+  running = new RunningMaster(master, components, { observer, commandMemory, notifications });
+  await runTasks({
+    reloads: (signal) => applied.follow(reconfigure, signal),
+    master: (signal) => running.run(signal),
+    tokenChanges: tokenFile && ((signal) => tokenFile.watch({ logger, onChange }, signal)),
+    auditLog: (signal) => watch.audit.run(signal),
+    ownAddressCheck: source && ((signal) => verifyOwnAddress(ownAddress, signal)),
+    commandDrift: command && drift && ((signal) => drift.follow(command.state, signal)),
+    digestKey: source && drift && ((signal) => drift.followKey({ source, logger }, signal)),
+  }, signal);
 }
 
 /** Only masters load the library for metrics. */
@@ -196,13 +197,13 @@ async function openMetrics(facts: () => MeasuredFacts): Promise<MasterMetrics> {
 
 function openWorkerRegistry(
   { configuration: { heartbeat, tokenFile }, logger }: MasterOptions,
-  observer: MasterObserver,
+  onChange: (change: WorkerChange) => void,
 ): WorkerRegistry {
   return new WorkerRegistry({
     heartbeatIntervalMs: heartbeat.intervalMs,
     heartbeatTimeoutMs: heartbeat.timeoutMs,
     isAnonymous: tokenFile === undefined,
     logger,
-    onChange: (change) => observer.workerChanged?.(change),
+    onChange,
   });
 }

@@ -20,7 +20,7 @@ import { takeoverRefusal } from "./takeover_refusal.ts";
 
 export interface TakeoverCalls {
   configuration: Configuration;
-  master: Pick<BoundMaster, "address" | "components" | "fitness">;
+  master: Pick<BoundMaster, "address" | "options" | "fitness">;
   audit: Pick<AuditLog, "record">;
   /** Aborts when this master stops. */
   signal: AbortSignal;
@@ -46,7 +46,7 @@ export function takeoverRoutes(calls?: TakeoverCalls): Route[] {
     const { master, audit, signal } = calls;
     const actor = { by: body.by, from: master.address.host };
     audit.record("takeover requested", actor);
-    await poll(() => Promise.resolve(master.components), Boolean, { ...START_WAIT, signal });
+    await poll(() => Promise.resolve(master.options.running()), Boolean, { ...START_WAIT, signal });
     const reason = await takeOver(calls);
     audit.record(reason === undefined ? "takeover forced" : "takeover refused", {
       ...actor,
@@ -77,7 +77,8 @@ async function useProof(
 async function takeOver(
   { configuration, master, signal }: TakeoverCalls,
 ): Promise<string | undefined> {
-  const { address: { host }, fitness, components } = master;
+  const { address: { host }, fitness } = master;
+  const components = master.options.running()?.components;
   const isStopped = components?.command?.switch.isStopped;
   const refusal = takeoverRefusal(configuration, { host, fitness, isStopped });
   if (refusal !== undefined) return refusal;

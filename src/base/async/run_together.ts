@@ -26,3 +26,11 @@ export async function runTogether(
   }));
   if (failures.length > 0) throw failures[0];
 }
+
+/** Like `runTogether`, for a long list that needs names. A task that does not apply is undefined. */
+export function runTasks(
+  tasks: Readonly<Record<string, Service | undefined>>,
+  signal: AbortSignal,
+): Promise<void> {
+  return runTogether(Object.values(tasks).filter((task) => task !== undefined), signal);
+}

@@ -106,11 +106,15 @@ Deno.test("Leadership.publish() rejects with the signal's reason, and release() 
   for (let turns = 0; turns < 12; turns++) {
     const leadership = await candidate.campaign();
     const controller = new AbortController();
-    const publishing = leadership.publish(ADDRESS, { signal: controller.signal }).catch(() => {});
+    const publishing = leadership.publish(ADDRESS, { signal: controller.signal })
+      .then(() => "published", (error) => error);
     for (let turn = 0; turn < turns; turn++) await Promise.resolve();
     if (turns >= 6) await election.observer.exists("/");
     controller.abort(new Error("took too long"));
-    await Promise.all([publishing, leadership.release()]);
+    const outcome = await publishing;
+    await leadership.release();
+    // Only the rounds that wait for a request leave ZooKeeper time to reply before the abort.
+    if (turns < 6 || outcome !== "published") assert.equal(outcome, controller.signal.reason);
     await candidate.zk.sync(layout.latch);
     assert.deepEqual(await published(election), [undefined, undefined]);
     assert.deepEqual(await election.nodes(), []);
