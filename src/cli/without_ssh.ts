@@ -3,17 +3,21 @@
  * @module
  */
 import type { CommandContext } from "./command_context.ts";
+import { scriptPath } from "../os/own_program.ts";
 
 const RESTART = "run `masterd install-units --local --restart` on one host at a time";
+const SERVER_SCRIPT = scriptPath("zookeeper.sh");
 const onEachHost = (command: string): string => `run \`${command}\` on each host`;
 
 const COUNTERPARTS: Readonly<Record<string, string>> = {
   "init": "add --skip-checks, and copy the configuration to each host",
   "install-units": onEachHost("masterd install-units --local --start"),
   "start-cluster": onEachHost("masterd install-units --local --start"),
-  "stop-cluster": onEachHost("bin/taskmanager.sh stop-all; bin/jobmanager.sh stop-all"),
-  "start-zookeeper-quorum": "run `bin/zookeeper.sh start N` on the host of each server.N",
-  "stop-zookeeper-quorum": onEachHost("bin/zookeeper.sh stop"),
+  "stop-cluster": onEachHost(
+    `${scriptPath("taskmanager.sh")} stop-all; ${scriptPath("jobmanager.sh")} stop-all`,
+  ),
+  "start-zookeeper-quorum": `run \`${SERVER_SCRIPT} start N\` on the host of each server.N`,
+  "stop-zookeeper-quorum": onEachHost(`${SERVER_SCRIPT} stop`),
   "remove-units": onEachHost("masterd remove-units --local"),
   "reload": onEachHost("masterd reload --local"),
   "logs": onEachHost("masterd logs localhost"),

@@ -16,6 +16,7 @@ import { callHost, HostCalls } from "./host_calls.ts";
 import { checkInstallation, daemonCommand, type Operation } from "./installation.ts";
 import { isInMaintenance } from "./maintenance.ts";
 import type { HostFailure } from "./ssh.ts";
+import { scriptPath } from "../os/own_program.ts";
 
 /** How daemons are restarted on their hosts. */
 export interface Restarter {
@@ -107,7 +108,8 @@ export class RollingRestart {
     output.printError(
       `Leader: ${leader ? addressOf(leader) : "unknown"}. Restarted: ${restarted}.${stopped}`,
     );
-    const scripts = `${servers ? "bin/start-zookeeper-quorum.sh and " : ""}bin/start-cluster.sh`;
+    const scripts = [...servers ? ["start-zookeeper-quorum.sh"] : [], "start-cluster.sh"]
+      .map((name) => scriptPath(name)).join(" and ");
     output.printError(
       `To continue, start stopped daemons with ${scripts}, then repeat the rolling restart.`,
     );
@@ -171,7 +173,7 @@ export class RollingRestart {
     await this.#options.cluster.endCoolDowns();
     this.#rejectProblems(
       await this.#options.cluster.problems(),
-      "The cluster is not healthy. Fix it first (bin/start-cluster.sh starts stopped daemons), or use --force.",
+      "The cluster is not healthy. Fix it first (masterd start-cluster starts stopped daemons), or use --force.",
     );
   }
 
@@ -183,7 +185,7 @@ export class RollingRestart {
     }
     this.#rejectProblems(
       ensembleProblems(await this.#options.cluster.ensemble(), servers),
-      "Not all ZooKeeper servers are serving. Fix this first (bin/start-zookeeper-quorum.sh), or use --force.",
+      "Not all ZooKeeper servers are serving. Fix this first (masterd start-zookeeper-quorum), or use --force.",
     );
   }
 

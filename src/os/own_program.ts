@@ -27,8 +27,20 @@ export function ownProgram(): readonly string[] {
   return [builtProgram() ?? fileURLToPath(new URL("../../tools/masterd.sh", import.meta.url))];
 }
 
-/** The package of this program. Its file PACKAGE contains the kind. */
+let known: { package: InstalledPackage | undefined } | undefined;
+
+/** The package of this program. Only the first call, at the start of the process, reads the disk. */
 export function ownPackage(): InstalledPackage | undefined {
+  return (known ??= { package: readPackage() }).package;
+}
+
+/** A script of `bin` as an operator types it. A package keeps its scripts outside the installation directory. */
+export function scriptPath(name: string, installed = ownPackage()): string {
+  return join(installed?.directory ?? "", "bin", name);
+}
+
+/** The file PACKAGE contains the kind. */
+function readPackage(): InstalledPackage | undefined {
   const program = builtProgram();
   if (program === undefined || Deno.build.standalone) return undefined;
   const directory = dirname(program);

@@ -18,7 +18,7 @@ import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
-import { PROGRAM_RULES } from "./program_rules.ts";
+import { PROGRAM_RULES, SERVICE_DOWN } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
 import { CERTIFICATE_EXPIRING, RESTART_WOULD_FAIL } from "./restart_rules.ts";
 import { HOST_DOWN } from "./silent_hosts.ts";
@@ -59,6 +59,7 @@ export const RULES: readonly Rule[] = [
   UNIT_MISMATCH,
   ...DRIFT_RULES,
   UNIT_OUTDATED,
+  SERVICE_DOWN,
   ...LAST_RULES,
 ];
 
@@ -84,7 +85,9 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
     return finding === undefined ? [] : [{ rule, finding, cause: rule.causeIn(judged) }];
   }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));
   const explained = new Set(found.flatMap(({ rule }) => rule.explains));
-  const problems = found.filter(({ finding }) => finding.severity !== "ok");
+  const problems = found.filter(({ finding }) => finding.severity !== "ok")
+    // That rule knows no cause, so it must not displace a finding that does.
+    .filter(({ rule }, _, all) => rule !== SERVICE_DOWN || all.length === 1);
   const findingsOf = (list: typeof found) => list.map(({ finding }) => finding);
   const shown = problems.filter(({ rule }) => !explained.has(rule.name));
   const causes = shown.filter(({ cause }) => !shown.some(({ rule }) => rule.name === cause));

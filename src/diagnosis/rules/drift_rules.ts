@@ -31,11 +31,13 @@ export const DRIFT_RULES: readonly Rule[] = [
     severity: "warning",
     isTolerated: true,
     when: (snapshot) => some(unappliedChanges(snapshot)),
-    sentence: (changes) => {
+    sentence: (changes, snapshot) => {
       const found = [...Map.groupBy(changes, ({ name }) => name)].map(([name, all]) => (
         { name, where: `on ${listed([...new Set(all.map(({ daemon }) => daemon))])}` }
       ));
-      return `The configuration on disk differs from the one in use: ${describe(found)}`;
+      const invalid = some(invalidDaemons(snapshot));
+      const risk = invalid ? `is invalid on ${listed(invalid)}, and ` : "";
+      return `The configuration on disk ${risk}differs from the one in use: ${describe(found)}`;
     },
     advice: (changes, snapshot) => {
       const needed = new Set(changes.map(({ needs }) => needs));
@@ -54,6 +56,12 @@ export const DRIFT_RULES: readonly Rule[] = [
 
 export function isDrift(finding: { name: string }): boolean {
   return [...DRIFT_RULES, UNIT_MISMATCH].some(({ name }) => name === finding.name);
+}
+
+/** The daemons that could not start with the configuration on their disk. */
+export function invalidDaemons(snapshot: ClusterSnapshot): string[] {
+  const invalid = unappliedChanges(snapshot).filter(({ needs }) => needs === "correction");
+  return [...new Set(invalid.map(({ daemon }) => daemon))];
 }
 
 /** The keys and files in which these masters differ. */

@@ -3,6 +3,7 @@ import { listed } from "../../base/text/phrases.ts";
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { serverRestart } from "./remedies.ts";
 
 /** A problem, and the master that has reported it. */
 type Reported = HostProblem & { master: string; host: string; isUnfit: boolean };
@@ -42,10 +43,10 @@ export const ZOOKEEPER_DISK: Rule = rule({
     snapshot.election.kind === "seen" || failsafeLeader(snapshot, "active") !== undefined,
   sentence: (problems) =>
     `${describe(problems)}; a ZooKeeper server that cannot write stops serving`,
-  advice: ([first]) =>
+  advice: ([first], snapshot) =>
     `${repair(first!)}, but delete no file of ZooKeeper. Then restart the ZooKeeper server on ${
       first!.host
-    } (bin/zookeeper.sh stop N; bin/zookeeper.sh start N)`,
+    } (${serverRestart(snapshot)})`,
   explains: ["connection-limit", "connections-exhausted"],
 });
 

@@ -3,6 +3,7 @@ import { actingLeader, answering, type ClusterSnapshot, leaderName } from "../sn
 import { describePause } from "../text.ts";
 import { commandLog, commandOf } from "./command.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
+import { judgeService } from "../service.ts";
 
 /** Findings about what operators have done to the program and its files. */
 export const PROGRAM_RULES: readonly Rule[] = [
@@ -69,6 +70,17 @@ export const PROGRAM_RULES: readonly Rule[] = [
       "Its output is in doctor's report and in the log of each master",
   }),
 ];
+
+/** Replaces "All is well", for example while a published leader stops its command for a switchover. */
+export const SERVICE_DOWN: Rule = rule({
+  name: "service-down",
+  severity: "critical",
+  isTransient: true,
+  when: (snapshot) => judgeService(snapshot).state === "down" ? leaderName(snapshot) : undefined,
+  sentence: (leader) =>
+    `${leader} leads, but does not serve; a restart or a move may be in progress`,
+  advice: () => `${WAIT} read the log of that master`,
+});
 
 function namesWith(snapshot: ClusterSnapshot, kinds: readonly string[]): string[] {
   return answering(snapshot).filter(({ status }) => kinds.includes(status.command?.kind ?? ""))

@@ -4,6 +4,7 @@
  * @module
  */
 import type { ClusterSnapshot } from "../snapshot.ts";
+import { scriptPath } from "../../os/own_program.ts";
 
 /** A command that moves leadership, preceded by the end of a pause, during which it would be refused. */
 export function movingCommand(command: string, { election }: ClusterSnapshot): string {
@@ -19,6 +20,15 @@ export function restartCommands(snapshot: ClusterSnapshot): string {
     : `${
       movingCommand("rolling-restart --force", snapshot)
     }, which interrupts the service because there is no standby`;
+}
+
+/** The commands that restart server N on its host. Flink's script of the same name does not know masterd's servers. */
+export function serverRestart(snapshot: ClusterSnapshot): string {
+  if ("jobManagers" in snapshot) {
+    return "`masterd flink-daemon stop zookeeper --instance N`; `masterd flink-daemon start zookeeper --instance N`";
+  }
+  const script = scriptPath("zookeeper.sh");
+  return `${script} stop N; ${script} start N`;
 }
 
 /** A new master closes the session of its dead predecessor. `masterd release` would need the path of a file. */

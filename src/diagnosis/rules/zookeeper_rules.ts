@@ -13,6 +13,7 @@ import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
+import { serverRestart } from "./remedies.ts";
 
 const WITHOUT_ZOOKEEPER = [
   ...["zookeeper-unreachable", "masters-disconnected", "masters-busy", "servers-missing"],
@@ -29,8 +30,7 @@ const CONNECT_SERVERS =
 const RAISE_LIMIT =
   "Read the logs of the servers: one that cannot write to its disk, or a proxy, closes connections, too. " +
   'If they say "Too many connections", stop clients on this host, or raise maxClientCnxns (to at least 1000) in ' +
-  "conf/zoo.cfg on each host with a server, and restart the servers one by one " +
-  "(bin/zookeeper.sh stop N; bin/zookeeper.sh start N)";
+  "conf/zoo.cfg on each host with a server, and restart the servers one by one";
 
 const MISMATCH_ADVICE: Readonly<Record<RefusalKind, string>> = {
   transport:
@@ -122,7 +122,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
           ? ""
           : `, and ${serversNamed(silent)} ${verb(silent, "does", "do")} not answer`);
     },
-    advice: () => RAISE_LIMIT,
+    advice: (_, snapshot) => `${RAISE_LIMIT} (${serverRestart(snapshot)})`,
     explains: WITHOUT_ZOOKEEPER,
   }),
   rule({
@@ -134,7 +134,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     sentence: (full) =>
       `${serversNamed(full)} ${verb(full, "accepts", "accept")} no more connections from this ` +
       "host, as at the limit maxClientCnxns: masters and workers that lose theirs cannot reconnect",
-    advice: () => RAISE_LIMIT,
+    advice: (_, snapshot) => `${RAISE_LIMIT} (${serverRestart(snapshot)})`,
   }),
   rule({
     name: "zookeeper-refuses",
@@ -192,7 +192,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
       )),
     advice: (missing, snapshot) =>
       missing.every(({ state }) => state.kind === "not-serving")
-        ? `${WAIT} restart that server on its host (bin/zookeeper.sh stop N; bin/zookeeper.sh start N, ` +
+        ? `${WAIT} restart that server on its host (${serverRestart(snapshot)}, ` +
           "with its number in conf/zoo.cfg): after the address of a host has changed, its server still " +
           "listens on the old one. If its name has a loopback address in its /etc/hosts, first write the " +
           "real address there. Otherwise, check that the servers reach each other on their ports in conf/zoo.cfg"

@@ -103,7 +103,7 @@ function* checkResources(host: InspectedHost): Findings {
   for (
     const { port, remedy } of ports.filter(({ port, remedy }) => remedy && usedPorts.includes(port))
   ) {
-    const hint = isInstalled ? " (bin/stop-cluster.sh, if it is this cluster)" : "";
+    const hint = isInstalled ? " (masterd stop-cluster, if it is this cluster)" : "";
     yield error("port-taken", `port ${port} is in use`, `stop its program${hint}, or ${remedy}`);
   }
   if (freeBytes < LOW_FREE_BYTES) {

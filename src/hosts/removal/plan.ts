@@ -15,6 +15,7 @@ import {
 } from "../host.ts";
 import { findHostName } from "../host_names.ts";
 import type { Operation } from "../installation.ts";
+import { scriptPath } from "../../os/own_program.ts";
 
 /** What the configuration says about a host that is to be removed. */
 export interface Removal {
@@ -79,7 +80,9 @@ export function witnessNote({ host: { name }, server }: Removal): string[] {
     "and high-availability.zookeeper.quorum of each service.";
   const steps = server.canBeReplaced
     ? [
-      `On ${name}, run bin/zookeeper.sh stop and masterd remove-units --local. If it is dead, keep it off.`,
+      `On ${name}, run ${
+        scriptPath("zookeeper.sh")
+      } stop and masterd remove-units --local. If it is dead, keep it off.`,
       rename,
       "Run masterd deploy-cluster, start-cluster, and rolling-restart --zookeeper.",
     ]

@@ -6,12 +6,14 @@ import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 import { isOut, LongOutage, Outage } from "./long_outage.ts";
-import { PlannedWork } from "./planned_work.ts";
+import { INVALID_CONFIGURATION, PlannedWork, remainingWarnings } from "./planned_work.ts";
 import { CERTIFICATE_EXPIRING } from "../../diagnosis/rules/restart_rules.ts";
 import type { ServiceStatus } from "../../api/cluster_document.ts";
 import { withConsequences } from "../../diagnosis/rules/finding.ts";
 import { FILES_LEFT_BEHIND } from "../../diagnosis/rules/files_rules.ts";
-import { isDrift } from "../../diagnosis/rules/drift_rules.ts";
+import { invalidDaemons, isDrift } from "../../diagnosis/rules/drift_rules.ts";
+import { SERVICE_DOWN } from "../../diagnosis/rules/program_rules.ts";
+import { withoutMaintenance } from "../../diagnosis/rules/maintenance_rules.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
 const MAX_PROBLEMS = 100;
@@ -31,6 +33,8 @@ export const Announced = v.object({
     problems: validItems(Printable, MAX_PROBLEMS),
     /** Its event had the severity `info`. If the problems outlast the planned work, they are announced again. */
     isPlanned: orAbsent(v.boolean()),
+    /** The warnings that were sent with their real severity, and still last. Release 0.2.0 does not write it. */
+    warned: orAbsent(validItems(Printable, MAX_PROBLEMS)),
   }),
   outage: orAbsent(Outage),
 });
@@ -58,8 +62,8 @@ export interface Observation {
   isOperating?: boolean;
 }
 
-/** The failure of a notification must not cause another. */
-const REPORTED_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING);
+/** The failure of a notification must not cause another. An outage without a cause is left to `findingsOf()`. */
+const REPORTED_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING && rule !== SERVICE_DOWN);
 const NAMING_FAILED_NODES = new Set([
   "masters-missing",
   "masters-disconnected",
@@ -90,6 +94,7 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
       const named = nodes.filter((node) => node !== healthy && sentence.includes(node));
       return [name, ...named.map((node) => shortText(`${name} ${node}`))];
     });
+  if (invalidDaemons(withoutMaintenance(snapshot)).length > 0) problems.push(INVALID_CONFIGURATION);
   return { findings, problems };
 }
 
@@ -126,6 +131,10 @@ function isAnnouncedState(
 ): boolean {
   return (problems.find((one) => one.startsWith("service ")) ?? "service up") ===
     `service ${state}`;
+}
+
+function warnedOf({ warned, isPlanned, severity, problems }: Announced["verdict"]): string[] {
+  return warned ?? (severity === "warning" && !isPlanned ? problems : []);
 }
 
 export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
@@ -183,18 +192,27 @@ export class ChangeDetector {
   describe(kind: ChangeKind, observation: Observation, before: Announced): Change {
     const { subject, facts, announced } = describeChange(kind, observation, before);
     if (this.#isPlanned && (facts.severity === "warning" || facts.severity === "critical")) {
+      // A master that is being restarted does not report its warnings.
+      const warned = observation.isOperating
+        ? warnedOf(before.verdict)
+        : remainingWarnings(warnedOf(before.verdict), observation);
       return {
         subject: kind === "verdict" ? `info-${facts.finding}` : subject,
         facts: { ...facts, severity: "info" },
         announced: {
           ...announced,
-          verdict: { ...announced.verdict, isPlanned: true },
+          verdict: { ...announced.verdict, isPlanned: true, warned },
           outage: undefined,
         },
       };
     }
     const outage = this.#outage.afterEvent(criticalCause(kind, observation));
-    return { subject, facts, announced: { ...announced, outage } };
+    const warned = this.#work.warningsIn(observation, warnedOf(before.verdict)).slice(
+      0,
+      MAX_PROBLEMS,
+    );
+    const verdict = kind === "leader" ? announced.verdict : { ...announced.verdict, warned };
+    return { subject, facts, announced: { ...announced, verdict, outage } };
   }
 
   /** Records that this master has created an event. */
@@ -207,14 +225,16 @@ export class ChangeDetector {
   }
 
   #observeWork(
-    { findings, service, leadership, isOperating = false }: Observation,
+    { findings, problems, service, leadership, isOperating = false }: Observation,
     { verdict }: Announced,
     now: number,
   ): boolean {
     // An attempt to repair an outage does not make it a planned one.
     const isRepair = verdict.severity === "critical" && !verdict.isPlanned && isOut(service);
     const isMoving = isOperating && !isRepair;
-    if (!this.#work.explains(findings, { isOperating: isMoving, now })) return false;
+    const before = { wasPlanned: verdict.isPlanned ?? false, warned: warnedOf(verdict) };
+    const circumstances = { ...before, isOperating: isMoving, now };
+    if (!this.#work.explains({ findings, problems }, circumstances)) return false;
     const isStopped = findings?.some(({ name }) => name === "program-stopped") ?? false;
     return isMoving || leadership.kind !== "none" && (isStopped || !isOut(service));
   }

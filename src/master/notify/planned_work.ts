@@ -3,7 +3,7 @@
  * `info`, so that nobody is paged for them.
  * @module
  */
-import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { type Finding, withConsequences } from "../../diagnosis/rules/finding.ts";
 
 /** An operator has asked for these states, for as long as they last. */
 const REQUESTED = ["paused", "program-stopped", "maintenance-without-reserve"];
@@ -21,31 +21,83 @@ const FAILURES = ["host-down", "cooling-down"];
 /** After this time, a rollout was forgotten, or an operation is stuck. */
 const PATIENCE_MS = 600_000;
 
+/** The problem of a daemon that could not start with the configuration on its disk. No rollout explains it. */
+export const INVALID_CONFIGURATION = "configuration-not-applied invalid";
+
+interface Troubles {
+  /** Undefined while this master does not collect them. */
+  findings: readonly Finding[] | undefined;
+  /** Each is the name of a finding, which a blank and a detail such as a failed node may follow. */
+  problems: readonly string[];
+}
+
+interface Circumstances {
+  isOperating: boolean;
+  /** Whether the last event was about planned work. Its end is planned, too. */
+  wasPlanned: boolean;
+  /** What operators have been warned of. It does not make planned work a warning. */
+  warned: readonly string[];
+  now: number;
+}
+
 export class PlannedWork {
   #rolloutSince: number | undefined;
   #disturbedSince: number | undefined;
+  #isRolloutOverdue = false;
 
-  /** Call it for each observation. `findings` are undefined while this master does not collect them. */
+  /** Call it for each observation. */
   explains(
-    findings: readonly Finding[] | undefined,
-    { isOperating, now }: { isOperating: boolean; now: number },
+    { findings = [], problems }: Troubles,
+    { isOperating, wasPlanned, warned, now }: Circumstances,
   ): boolean {
-    const problems = (findings ?? []).filter(({ severity }) => severity !== "ok");
-    const hasRollout = problems.some(({ name }) => OF_ROLLOUT.includes(name));
-    const others = problems.filter(({ name }) =>
-      !REQUESTED.includes(name) && !OF_ROLLOUT.includes(name)
+    const all = findings.filter(({ severity }) => severity !== "ok");
+    const fresh = all.filter((one) =>
+      one.severity === "critical" || namesOf(one, problems).some((name) => !warned.includes(name))
     );
+    const others = fresh.filter((one) =>
+      !REQUESTED.includes(one.name) && !isRollout(one, problems)
+    );
+    const hasRollout = fresh.some((one) => isRollout(one, problems));
     this.#rolloutSince = hasRollout ? this.#rolloutSince ?? now : undefined;
     this.#disturbedSince = isOperating && others.length > 0
       ? this.#disturbedSince ?? now
       : undefined;
     const isRecent = (since = now) => now - since < PATIENCE_MS;
+    this.#isRolloutOverdue = !isRecent(this.#rolloutSince);
     if (!isOperating) {
-      return problems.length > 0 && others.length === 0 && isRecent(this.#rolloutSince);
+      return (wasPlanned ? all : fresh).length > 0 && others.length === 0 &&
+        !this.#isRolloutOverdue;
     }
     return isRecent(this.#disturbedSince) &&
       others.every(({ name, severity }) =>
         severity === "critical" ? OF_HANDOVER.includes(name) : !FAILURES.includes(name)
       );
   }
+
+  /** What an event with its real severity warns of. A recent rollout gets its own warning if it lasts. */
+  warningsIn({ findings = [], problems }: Troubles, warned: readonly string[]): string[] {
+    return findings
+      .filter(({ name, severity }) => severity === "warning" && !REQUESTED.includes(name))
+      .filter((one) =>
+        this.#isRolloutOverdue || warned.includes(one.name) || !isRollout(one, problems)
+      )
+      .flatMap((one) => namesOf(one, problems));
+  }
+}
+
+/** Forgets the warnings that have ended, so that they are new if they return. */
+export function remainingWarnings(warned: string[], { findings, problems }: Troubles): string[] {
+  const present = findings?.flatMap((one) => namesOf(one, problems)) ?? warned;
+  return warned.filter((name) => present.includes(name));
+}
+
+function isRollout(finding: Finding, problems: readonly string[]): boolean {
+  return OF_ROLLOUT.includes(finding.name) &&
+    !namesOf(finding, problems).includes(INVALID_CONFIGURATION);
+}
+
+/** The names of a finding and of its consequences, and their problems with details. */
+function namesOf(finding: Finding, problems: readonly string[]): string[] {
+  return withConsequences([finding])
+    .flatMap(({ name }) => [name, ...problems.filter((one) => one.startsWith(`${name} `))]);
 }

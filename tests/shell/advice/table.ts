@@ -49,6 +49,6 @@ export const TABLE: Table = {
     port-range-full program-starting run-directory servers-alone state-unreadable
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected wrong-acl
     wrong-storage zombie-in-queue zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
-    validation-failing
+    service-down validation-failing
   `.trim().split(/\s+/),
 };

@@ -3,6 +3,8 @@ import * as v from "valibot";
 import { ConfigurationReport } from "../../../src/api/configuration_report.ts";
 import { statusForRestart } from "../../../src/diagnosis/cluster_status.ts";
 import { cluster, withStandby } from "../../support/examples/snapshots.ts";
+import { serverRestart } from "../../../src/diagnosis/rules/remedies.ts";
+import { scriptPath } from "../../../src/os/own_program.ts";
 
 /** The status with these replies of the leader and the standby. */
 function statusWith(replies: object[], standby: Parameters<typeof withStandby>[0] = {}) {
@@ -40,5 +42,15 @@ Deno.test("masters of 0.2.0, and those without the same key, are not compared", 
       statusWith([{ keyedDigests: { keyId: "1", items: [] } }, other]).findings[0]!.name
     ),
     ["well", "well", "well", "configuration-differs"],
+  );
+});
+
+Deno.test("the advice to restart a ZooKeeper server fits the installation", () => {
+  assert.match(serverRestart(cluster()), /^bin\/zookeeper.sh stop N/);
+  const ofFlink = { ...cluster(), jobManagers: [] };
+  assert.match(serverRestart(ofFlink), /^`masterd flink-daemon stop zookeeper/);
+  assert.equal(
+    scriptPath("zookeeper.sh", { kind: "system", directory: "/usr/lib/masterd" }),
+    "/usr/lib/masterd/bin/zookeeper.sh",
   );
 });

@@ -28,6 +28,7 @@ import { Options } from "../../options.ts";
 import { reportConfiguration } from "../hosts/hosts.ts";
 import { quorumStatus } from "../quorum_status/quorum_status.ts";
 import { status } from "../status/status.ts";
+import { scriptPath } from "../../../os/own_program.ts";
 
 const QUORUM_WAIT_SECONDS = 30;
 
@@ -130,7 +131,8 @@ async function withoutServersAdvice(
   const mayBeOwn = !isManaged && servers.length <= 1 &&
     servers.every(({ host, port }) => isLocal(host) && port === clientPort);
   return mayBeOwn
-    ? "Unless another installation runs that ZooKeeper, start a single server on this host with: bin/zookeeper.sh start 0"
+    ? "Unless another installation runs that ZooKeeper, start a single server on this host with: " +
+      `${scriptPath("zookeeper.sh")} start 0`
     : `This service uses ZooKeeper at ${servers.map(formatHostPort).join(",")}. ` +
       "Start it from the installation that runs it, which has its data.";
 }

@@ -22,7 +22,7 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
   const { configuration } = loaded;
   if (configuration.highAvailability.mode.kind === "none") {
     throw new OperationError(
-      "A rolling restart needs high availability. Use bin/stop-cluster.sh and bin/start-cluster.sh.",
+      "A rolling restart needs high availability. Use masterd stop-cluster and masterd start-cluster.",
     );
   }
   requireLease(loaded);

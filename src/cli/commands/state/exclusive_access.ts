@@ -28,7 +28,7 @@ export async function exclusiveAccess(
   const node = await asStateError(act, () => blockElections(zk, zookeeper, { command, signal }));
   if (node === undefined) {
     throw new StartError(
-      `Cannot ${act} while masters are running: stop them first (bin/stop-cluster.sh); ` +
+      `Cannot ${act} while masters are running: stop them first (masterd stop-cluster); ` +
         "`masterd status` lists them",
     );
   }

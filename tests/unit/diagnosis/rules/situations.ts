@@ -626,6 +626,12 @@ export const SITUATIONS: readonly [
     },
     /^The program on a:8081 was started on request, and is not ready yet$/,
   ],
+  ["service-down", {
+    masters: [
+      master("a:8081", reports({ role: "leader", command: { kind: "stopping" } })),
+      master("b:8081"),
+    ],
+  }, /^a:8081 leads, but does not serve/],
   ["resources-kept", {
     masters: [
       master(

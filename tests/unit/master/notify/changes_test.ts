@@ -255,3 +255,54 @@ Deno.test("a failing validation is an event, also behind another warning", () =>
   assert.equal(see(withMissing({}), 600).length, 1);
   assert.equal(see(withMissing({ validationProblem: "its exit code is 1" }), 600).length, 1);
 });
+
+Deno.test("an invalid configuration on disk is a warning at once, also after other drift", () => {
+  const events: NotifyEvent[] = [];
+  const see = observer(events);
+  for (const needs of ["reload", "correction"] as const) {
+    const configuration = { digests: null, ignored: [], unapplied: [{ name: "rest.port", needs }] };
+    see(judge(cluster({ masters: [{ ...LEADER, configuration }, master("b:8081")] })), 6);
+  }
+  assert.deepEqual(severities(events), ["info", "warning"]);
+  assert.match(events[1]!.summary, /is invalid on a:8081/);
+});
+
+function warnings(...problems: string[]): Partial<Observation> {
+  const names = problems.filter((one) => !one.includes(" "));
+  return { findings: names.flatMap((name) => verdict(name, "warning").findings!), problems };
+}
+
+Deno.test("a warning that was sent before does not make planned work a warning", () => {
+  for (const old of ["certificate-expiring", "host-down", "unit-mismatch"]) {
+    const events: NotifyEvent[] = [];
+    const see = observer(events);
+    see(warnings(old), 700);
+    assert.equal(events.splice(0).at(-1)!.severity, "warning");
+    see(warnings("paused", old), 30);
+    see(warnings(old), 30);
+    see(warnings(old, "configuration-not-applied"), 30);
+    see({ ...NONE, service: DOWN, isOperating: true }, 30);
+    see({ ...warnings(old), ...ledBy("b") }, 700, 1);
+    assert.deepEqual(severities(events), Array(6).fill("info"), old);
+  }
+});
+
+Deno.test("planned work hides no warning that is new, has spread, or has returned", () => {
+  const events: NotifyEvent[] = [];
+  const see = observer(events);
+  const one = ["masters-missing", "masters-missing b"];
+  for (
+    const [problems, seconds, severity] of [
+      [one, 6, "warning"],
+      [[...one, "paused"], 6, "info"],
+      [[...one, "masters-missing c", "paused"], 6, "warning"],
+      [["paused"], 70, "info"],
+      [[...one, "configuration-differs"], 6, "warning"],
+      [["configuration-differs"], 70, "info"],
+      [["configuration-differs"], 600, "warning"],
+    ] as const
+  ) {
+    see(warnings(...problems), seconds);
+    assert.deepEqual(severities(events.splice(0)), [severity], problems.join());
+  }
+});
