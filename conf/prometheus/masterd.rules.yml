@@ -19,7 +19,7 @@ groups:
           severity: critical
         annotations:
           summary: "No master of {{ $labels.cluster }} leads"
-          description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads."
+          description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/findings.md#no-leader"
 
       # `for: 1m`, because a former leader that was killed is counted until the next scrape.
       - alert: MasterdSeveralLeaders
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} masters of {{ $labels.cluster }} say that they lead"
-          description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id."
+          description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/findings.md#rivals"
 
       # The label `severity` comes from the finding.
       - alert: MasterdFinding
@@ -37,7 +37,12 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.cluster }} has the finding {{ $labels.name }}"
-          description: "`masterd doctor` says what to do."
+          description: "`masterd doctor` says what to do. See docs/findings.md#{{ $labels.name }}"
+          # Each master serves the entry, so this links to one that answers. With HTTPS or a proxy, change the URL here.
+          runbook_url: &finding_entry >-
+            {{ with printf "up{job=%q,cluster=%q} == 1" $labels.job $labels.cluster | query -}}
+            http://{{ . | sortByLabel "instance" | first | label "instance" }}/findings/{{ $labels.name }}
+            {{- end }}
 
       # In normal operation, the lease never falls below a third of the session timeout.
       - alert: MasterdLeaseNearlyOver
@@ -86,7 +91,7 @@ groups:
           severity: warning
         annotations:
           summary: "The master {{ $labels.instance }} does not answer"
-          description: "Its process is gone or frozen, or its host cannot be reached."
+          description: "Its process is gone or frozen, or its host cannot be reached. See docs/findings.md#masters-missing"
 
       - alert: MasterdStateDegraded
         expr: masterd_state_health{state="degraded"} == 1
@@ -95,7 +100,7 @@ groups:
           severity: warning
         annotations:
           summary: "The state of {{ $labels.cluster }} is degraded"
-          description: "Entries are broken, or the storage fails. The status of {{ $labels.instance }} names them; `masterd state fsck` looks through all."
+          description: "Entries are broken, or the storage fails. The status of {{ $labels.instance }} names them; `masterd state fsck` looks through all. See docs/findings.md#state-degraded"
 
       - alert: MasterdStorageFailing
         expr: increase(masterd_state_errors_total[15m]) > 0
@@ -115,13 +120,15 @@ groups:
 
       # A leader that no other master can replace stays the leader. The range covers the short runs of its command.
       - alert: MasterdCommandFailing
-        expr: max by (job, cluster) (max_over_time(masterd_finding{name="command-failing"}[30s]))
+        expr: |
+          max by (job, cluster, name) (max_over_time(masterd_finding{name="command-failing"}[30s]))
         for: 1m
         labels:
           severity: critical
         annotations:
           summary: "The command of {{ $labels.cluster }} keeps failing"
-          description: "`masterd doctor` names the master and the cause."
+          description: "`masterd doctor` names the master and the cause. See docs/findings.md#{{ $labels.name }}"
+          runbook_url: *finding_entry
 
       - alert: MasterdCommandGivenUp
         expr: masterd_command_state{state="cooling-down"} == 1
@@ -129,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} gave leadership away because its command failed"
-          description: "It lets the other masters go first until its cool-down ends."
+          description: "It lets the other masters go first until its cool-down ends. See docs/findings.md#cooling-down"
 
       - alert: MasterdSessionSuspended
         expr: |
@@ -141,7 +148,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has no connection to ZooKeeper"
-          description: "A leader goes on until its lease ends; a standby cannot take over."
+          description: "A leader goes on until its lease ends; a standby cannot take over. See docs/findings.md#masters-disconnected"
 
       # A heartbeat must be acknowledged within a third of the session timeout, so a tenth is a warning sign. A short
       # burst affects the rate for five minutes, which does not trigger the alert.
@@ -176,7 +183,8 @@ groups:
           severity: critical
         annotations:
           summary: "A Flink job of {{ $labels.cluster }} has the finding {{ $labels.name }}"
-          description: "`masterd doctor` names the job and the cause."
+          description: "`masterd doctor` names the job and the cause. See docs/findings.md#{{ $labels.name }}"
+          runbook_url: *finding_entry
 
       - alert: MasterdFlinkCrashLoop
         expr: |
@@ -188,7 +196,8 @@ groups:
           severity: critical
         annotations:
           summary: "Flink daemons of {{ $labels.cluster }} keep crashing: {{ $labels.name }}"
-          description: "`masterd doctor` names the daemons and the root cause."
+          description: "`masterd doctor` names the daemons and the root cause. See docs/findings.md#{{ $labels.name }}"
+          runbook_url: *finding_entry
 
       - alert: MasterdFlinkCannotRecover
         expr: |
@@ -198,4 +207,5 @@ groups:
           severity: critical
         annotations:
           summary: "A JobManager of {{ $labels.cluster }} cannot take over the jobs: {{ $labels.name }}"
-          description: "`masterd doctor` names the JobManager and what it lacks."
+          description: "`masterd doctor` names the JobManager and what it lacks. See docs/findings.md#{{ $labels.name }}"
+          runbook_url: *finding_entry

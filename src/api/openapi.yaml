@@ -84,10 +84,10 @@ paths:
       operationId: events
       summary: Changes of the cluster as server-sent events
       description: |
-        `cluster`: a Cluster, immediately and after each change, at most four times a second; a change of leader is sent immediately.
-        `lease`: a Lease, about once a second. `journal`: a JournalEvent with an `id`; a client that reconnects with `Last-Event-ID` gets the
-        events that it has missed (at most the last 1000; all stored events if this master was restarted). A comment every 15 s keeps the
-        connection alive. Streams of clients that do not read are closed.
+        The event `cluster` has the response of `/api/v1/cluster`. It is sent at the start and after each change, at most four times a second;
+        a change of leader is sent immediately. The event `lease` has the leader's lease, about once a second. The event `journal` has one
+        entry of `/api/v1/journal`. A client that reconnects with `Last-Event-ID` gets the entries that it has missed (at most the last 1000;
+        all stored ones if this master was restarted). A comment every 15 s keeps the connection alive. Streams of clients that do not read are closed.
       parameters:
         - name: Last-Event-ID
           in: header
@@ -167,7 +167,7 @@ paths:
               type: object
               additionalProperties: false
               properties:
-                reason: { type: string }
+                reason: { type: string, description: For the audit log }
                 force: { type: boolean, description: Like `masterd program --force` }
                 validate: { type: boolean, description: "`false` is like `--no-validate`" }
       responses:
@@ -271,7 +271,7 @@ paths:
     get:
       tags: [role]
       operationId: standby
-      summary: Whether this master is a standby that could take over now
+      summary: Whether this master is a ready standby, which is connected and has no defect
       responses:
         "200": { $ref: "#/components/responses/Role" }
         "503": { $ref: "#/components/responses/Role" }
@@ -295,7 +295,7 @@ paths:
     get:
       tags: [role]
       operationId: ready
-      summary: Whether this master is the leader, or could take over now
+      summary: Whether this master is the leader or a ready standby
       responses:
         "200": { $ref: "#/components/responses/Readiness" }
         "503": { $ref: "#/components/responses/Readiness" }
@@ -312,11 +312,23 @@ paths:
             text/plain: { schema: { type: string } }
         "401": { $ref: "#/components/responses/Error" }
         "403": { $ref: "#/components/responses/Error" }
+  /findings/{name}:
+    parameters: [{ name: name, in: path, required: true, schema: { type: string } }]
+    get:
+      tags: [status]
+      operationId: finding
+      summary: The meaning and the remedy of a finding, whether or not the cluster has it now
+      responses:
+        "200":
+          description: Its entry in the manual
+          content:
+            text/plain: { schema: { type: string } }
+        "404": { $ref: "#/components/responses/Error" }
   /api/v1/openapi.yaml:
     get:
       tags: [status]
       operationId: openapi
-      summary: This document, in the version of this master
+      summary: The OpenAPI description of all routes, in the version of this master
       responses:
         "200":
           description: OpenAPI 3.1
@@ -438,9 +450,9 @@ paths:
                     graceMs: {
                       type: integer,
                       minimum: 0,
-                      description: The default is masterd.state.collect-grace,
+                      description: How long a blob must have been unreferenced; the default is masterd.state.collect-grace,
                     }
-                    dryRun: { type: boolean, default: false }
+                    dryRun: { type: boolean, default: false, description: Deletes nothing }
       responses:
         "200":
           description: The blobs that were deleted, or would be
@@ -459,7 +471,7 @@ paths:
         in: path
         required: true
         description: The name of the entry
-        schema: { type: string, pattern: "^[A-Za-z0-9._-]{1,200}$" }
+        schema: { type: string, pattern: "^[A-Za-z0-9][A-Za-z0-9._-]{0,199}$" }
     get:
       tags: [state]
       operationId: readEntry
@@ -472,7 +484,7 @@ paths:
           schema: { type: string, pattern: "^\\d{1,19}$" }
         - name: history
           in: query
-          description: Returns the stored versions instead of the content
+          description: "With `true`, returns the stored versions instead of the content"
           schema: { const: "true" }
         - name: wait
           in: query
@@ -512,7 +524,7 @@ paths:
         - $ref: "#/components/parameters/IfMatch"
         - name: If-None-Match
           in: header
-          description: Writes only if the entry does not exist
+          description: "With `*`, writes only if the entry does not exist"
           schema: { const: "*" }
       requestBody:
         required: true
@@ -584,15 +596,15 @@ components:
       content:
         text/html: { schema: { type: string } }
     Role:
-      description: 200 if the master has this role, otherwise 503; both contain the leader
+      description: The master has this role (200) or not (503); both responses name the leader
       content:
         application/json: { schema: { $ref: "#/components/schemas/Role" } }
     Readiness:
-      description: 200 if the master is ready, otherwise 503
+      description: The master is ready (200) or not (503)
       content:
         application/json: { schema: { $ref: "#/components/schemas/Readiness" } }
     Switchover:
-      description: The result of the switchover
+      description: "`done` (200), `refused` without any change (409), or `undone` if it has failed or its outcome is unknown (503)"
       content:
         application/json: { schema: { $ref: "#/components/schemas/Switchover" } }
     ProgramResult:

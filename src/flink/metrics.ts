@@ -19,7 +19,7 @@ interface Facts {
   report: SupervisorReport;
 }
 
-const GAUGES: readonly Reading<Facts>[] = [
+export const FLINK_GAUGES: readonly Reading<Facts>[] = [
   {
     name: "masterd_role",
     help: "Role of this JobManager: 1 for the one it has.",
@@ -44,24 +44,24 @@ const JOB_STATES = ["running", "finished", "canceled", "failed"];
 
 /** The metrics of a JobManager's supervisor. They have the names of a master's, so that the same alerts apply. */
 export class FlinkMetrics {
-  readonly #registry = new Registry();
-  readonly #updateGauges = registerGauges(this.#registry, GAUGES);
-  readonly #updateFindings = registerFindings(this.#registry);
-  readonly #updateProcess = registerProcessMetrics(this.#registry);
+  readonly registry: Registry = new Registry();
+  readonly #updateGauges = registerGauges(this.registry, FLINK_GAUGES);
+  readonly #updateFindings = registerFindings(this.registry);
+  readonly #updateProcess = registerProcessMetrics(this.registry);
   readonly #jobs = new Gauge({
     name: "masterd_flink_jobs",
-    help: "Jobs that the leader lists, by state.",
+    help: "Jobs that the leader lists, by state: running, finished, canceled, failed or other.",
     labelNames: ["state"],
-    registers: [this.#registry],
+    registers: [this.registry],
   });
   readonly #restarts = new Counter({
     name: "masterd_command_restarts_total",
     help: "Restarts of this JobManager.",
-    registers: [this.#registry],
+    registers: [this.registry],
   });
 
   constructor() {
-    registerBuildInfo(this.#registry);
+    registerBuildInfo(this.registry);
   }
 
   async read(facts: Facts): Promise<MetricsText> {
@@ -78,6 +78,6 @@ export class FlinkMetrics {
         state: JOB_STATES.find((state) => state === job.state.toLowerCase()) ?? "other",
       });
     }
-    return { contentType: this.#registry.contentType, text: await this.#registry.metrics() };
+    return { contentType: this.registry.contentType, text: await this.registry.metrics() };
   }
 }

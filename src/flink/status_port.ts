@@ -1,4 +1,5 @@
 import { TokenFile } from "../api/access/token_file.ts";
+import { findingRoutes } from "../api/finding_routes.ts";
 import { metricsRoutes } from "../api/metrics.ts";
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
@@ -142,6 +143,7 @@ function statusRoutes(
     check("/leader", ({ role }) => role === "leader"),
     check("/standby", (own) => own.role === "standby" && isReady(own)),
     { ...route("/api/v1/status", status), access: "status" },
+    ...findingRoutes(),
     ...metricsRoutes(async () => metrics.read({ ...await diagnose(), report: report() })),
   ];
 }

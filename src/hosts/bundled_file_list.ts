@@ -37,16 +37,19 @@ import DOCS_EMBEDDED_ZOOKEEPER_MD from "../../docs/embedded-zookeeper.md" with {
 import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
+import DOCS_FINDINGS_MD from "../../docs/findings.md" with { type: "text" };
 import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
 import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
 import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
 import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
 import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
 import DOCS_HOW_IT_WORKS_MD from "../../docs/how-it-works.md" with { type: "text" };
+import DOCS_HTTP_API_MD from "../../docs/http-api.md" with { type: "text" };
 import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
 import DOCS_KAFKA_MD from "../../docs/kafka.md" with { type: "text" };
 import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
+import DOCS_METRICS_MD from "../../docs/metrics.md" with { type: "text" };
 import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
 import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
@@ -138,16 +141,19 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/failover.md": DOCS_FAILOVER_MD,
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
   "docs/files.md": DOCS_FILES_MD,
+  "docs/findings.md": DOCS_FINDINGS_MD,
   "docs/flink-jobs.md": DOCS_FLINK_JOBS_MD,
   "docs/flink.md": DOCS_FLINK_MD,
   "docs/glossary.md": DOCS_GLOSSARY_MD,
   "docs/guarantees.md": DOCS_GUARANTEES_MD,
   "docs/host-check.md": DOCS_HOST_CHECK_MD,
   "docs/how-it-works.md": DOCS_HOW_IT_WORKS_MD,
+  "docs/http-api.md": DOCS_HTTP_API_MD,
   "docs/https.md": DOCS_HTTPS_MD,
   "docs/installation.md": DOCS_INSTALLATION_MD,
   "docs/kafka.md": DOCS_KAFKA_MD,
   "docs/keepalived.md": DOCS_KEEPALIVED_MD,
+  "docs/metrics.md": DOCS_METRICS_MD,
   "docs/monitoring.md": DOCS_MONITORING_MD,
   "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
   "docs/operations.md": DOCS_OPERATIONS_MD,

@@ -3,6 +3,7 @@ import type { HostPort } from "../config/values/host_port.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
 import { type ClusterCalls, clusterRoutes } from "../api/cluster_routes.ts";
 import { dashboardRoutes } from "../dashboard/routes.ts";
+import { findingRoutes } from "../api/finding_routes.ts";
 import { flinkRoutes } from "../api/flink_routes.ts";
 import { metricsRoutes, type MetricsText } from "../api/metrics.ts";
 import { openapiRoutes } from "../api/openapi_routes.ts";
@@ -64,6 +65,7 @@ export function webRoutes(calls: WebCalls): Route[] {
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),
     ...openapiRoutes(),
+    ...findingRoutes(),
     ...switchoverRoutes(
       switchovers && {
         switchOver: (to, request, options) =>

@@ -85,15 +85,20 @@ Deno.test("a disconnected page shows that its data is stale, and how old it is, 
   assert.deepEqual(page.complaints.filter((text) => !NETWORK_ERROR.test(text)), []);
 });
 
-Deno.test("a page without an event stream polls instead", async () => {
+Deno.test("a page without an event stream polls instead, and links to the entry of a finding", async () => {
   await using server = new ClusterServer(HEALTHY);
   server.isFull = true;
   await using browser = await Chromium.start();
   await using page = await browser.page();
   await page.show(server.url);
   await page.untilText("#link", /^Polling every two seconds/);
-  server.setCluster(NO_QUORUM);
-  await page.untilText("#verdict", /ZooKeeper is unreachable/);
+  server.setCluster({ ...NO_QUORUM, verdict: { ...NO_QUORUM.verdict, name: "no-quorum" } });
+  await page.untilText("#verdict", /ZooKeeper is unreachable.*About no-quorum/);
+  assert.equal(
+    await page.evaluate("document.querySelector('#verdict a').pathname"),
+    "/findings/no-quorum",
+  );
+  assert.deepEqual(await violationsOf(page), []);
 });
 
 Deno.test("the page displays HTML from other parties as text and runs no script in it", async () => {

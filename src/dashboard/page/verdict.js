@@ -53,12 +53,23 @@ export function renderVerdict(cluster, { nowMs, isDisconnected }) {
       verdict.consequences !== undefined && element(
         "ul",
         { class: "consequences" },
-        ...verdict.consequences.map(({ sentence }) => element("li", {}, sentence)),
+        ...verdict.consequences.map(({ name, sentence }) =>
+          element("li", {}, sentence, " ", entryLink(name))
+        ),
       ),
       verdict.advice !== null && element("p", { class: "advice" }, ...withCode(verdict.advice)),
+      verdict.severity !== "ok" && entryLink(verdict.name),
     ),
   );
   return [banner, ...(paused === null ? [] : [renderPause(paused, nowMs)])];
+}
+
+/**
+ * Links to the finding's entry in the manual. The address is relative, because a proxy may add a prefix.
+ * @param {string | undefined} name
+ */
+function entryLink(name) {
+  return name && element("a", { href: `findings/${encodeURIComponent(name)}` }, `About ${name}`);
 }
 
 /**

@@ -19,17 +19,17 @@ import { type MeasuredFacts, STATUS_GAUGES } from "./status_gauges.ts";
  */
 export class MasterMetrics implements SessionObserver, MasterObserver {
   readonly commandMemory: CommandMemory = new CommandMemory();
-  readonly #registry = new Registry();
-  readonly #events = registerEvents(this.#registry);
-  readonly #updateStatus = registerGauges(this.#registry, STATUS_GAUGES);
-  readonly #updateProcess = registerProcessMetrics(this.#registry);
+  readonly registry: Registry = new Registry();
+  readonly #events = registerEvents(this.registry);
+  readonly #updateStatus = registerGauges(this.registry, STATUS_GAUGES);
+  readonly #updateProcess = registerProcessMetrics(this.registry);
   readonly #failoverTimer = new FailoverTimer();
-  readonly #updateFindings = registerFindings(this.#registry);
+  readonly #updateFindings = registerFindings(this.registry);
   readonly #facts: () => MeasuredFacts;
 
   constructor(facts: () => MeasuredFacts) {
     this.#facts = facts;
-    registerBuildInfo(this.#registry);
+    registerBuildInfo(this.registry);
   }
 
   async read(findings: readonly Finding[] = []): Promise<MetricsText> {
@@ -39,8 +39,8 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     this.#events.droppedLogLines.reset();
     this.#events.droppedLogLines.inc(facts.status.droppedLogLines ?? 0);
     this.#updateFindings(findings);
-    const { contentType } = this.#registry;
-    return { contentType, text: await this.#registry.metrics() };
+    const { contentType } = this.registry;
+    return { contentType, text: await this.registry.metrics() };
   }
 
   heartbeatAnswered(latencyMs: number): void {

@@ -46,7 +46,7 @@ export const STATUS_GAUGES: readonly Reading<MeasuredFacts>[] = [
   },
   {
     name: "masterd_ready",
-    help: "Whether this master leads, or can take over now.",
+    help: "Whether this master leads, or is a standby that is connected and has no defect.",
     value: ({ status }) => isReady(status) ? 1 : 0,
   },
   {

@@ -46,6 +46,7 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     "GET /standby": CLIENTS,
     "GET /ready": CLIENTS,
     "GET /live": CLIENTS,
+    "GET /findings/:name": CLIENTS,
     "GET /api/v1/openapi.yaml": CLIENTS,
     "GET /api/v1/status": setup.status,
     "GET /api/v1/cluster": setup.status,

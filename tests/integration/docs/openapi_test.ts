@@ -58,6 +58,8 @@ Deno.test("a leader and a standby answer as described in docs/openapi.yaml", asy
   for (const base of bases) for (const path of ROUTES) await ask(base, ["GET", path]);
   const codes = await Promise.all(bases.map((base) => ask(base, ["GET", "/leader"])));
   assert.deepEqual(codes, [200, 503]);
+  const finding = { operation: "/findings/{name}" };
+  assert.equal(await ask(bases[1]!, ["GET", "/findings/paused"], finding), 200);
   const published = await fetch(`${bases[1]}/api/v1/openapi.yaml`);
   assert.ok((await published.text()).includes(String(OPENAPI.openapi)));
   const [leader, standby] = await Promise.all(bases.map(rpcOf));

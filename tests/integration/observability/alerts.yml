@@ -5,9 +5,12 @@ rule_files:
 evaluation_interval: 15s
 
 tests:
-  - name: a lasting finding
+  - name: a lasting finding links to its entry on a running master of its cluster
     interval: 1m
     input_series:
+      - { series: 'up{job="masterd",cluster="b",instance="a0:8081"}', values: "1x20" }
+      - { series: 'up{job="masterd",cluster="a",instance="a1:8081"}', values: "0x20" }
+      - { series: 'up{job="masterd",cluster="a",instance="a2:8081"}', values: "1x20" }
       - series: 'masterd_finding{job="masterd",cluster="a",name="paused",severity="warning"}'
         values: 1x10
       - series: 'masterd_finding{job="masterd",cluster="b",name="well",severity="ok"}'
@@ -19,11 +22,13 @@ tests:
           - exp_labels: { job: masterd, cluster: a, name: paused, severity: warning }
             exp_annotations:
               summary: a has the finding paused
-              description: "`masterd doctor` says what to do."
+              description: "`masterd doctor` says what to do. See docs/findings.md#paused"
+              runbook_url: http://a2:8081/findings/paused
 
   - name: lasting problems of Flink, but not the restart of a job in a failover
     interval: 15s
     input_series:
+      - { series: 'up{job="masterd",cluster="a",instance="a2:8081"}', values: "1x20" }
       - series: 'masterd_finding{job="masterd",cluster="a",name="checkpoints-failing",severity="warning"}'
         values: 1x20
       - series: 'masterd_finding{job="masterd",cluster="a",name="taskmanagers-crashing",severity="warning"}'
@@ -39,7 +44,8 @@ tests:
           - exp_labels: { job: masterd, cluster: a, name: checkpoints-failing, severity: critical }
             exp_annotations:
               summary: "A Flink job of a has the finding checkpoints-failing"
-              description: "`masterd doctor` names the job and the cause."
+              description: "`masterd doctor` names the job and the cause. See docs/findings.md#checkpoints-failing"
+              runbook_url: http://a2:8081/findings/checkpoints-failing
       - eval_time: 3m
         alertname: MasterdFlinkCrashLoop
         exp_alerts:
@@ -51,14 +57,16 @@ tests:
             }
             exp_annotations:
               summary: "Flink daemons of a keep crashing: taskmanagers-crashing"
-              description: "`masterd doctor` names the daemons and the root cause."
+              description: "`masterd doctor` names the daemons and the root cause. See docs/findings.md#taskmanagers-crashing"
+              runbook_url: http://a2:8081/findings/taskmanagers-crashing
       - eval_time: 3m
         alertname: MasterdFlinkCannotRecover
         exp_alerts:
           - exp_labels: { job: masterd, cluster: a, name: recovery-failed, severity: critical }
             exp_annotations:
               summary: "A JobManager of a cannot take over the jobs: recovery-failed"
-              description: "`masterd doctor` names the JobManager and what it lacks."
+              description: "`masterd doctor` names the JobManager and what it lacks. See docs/findings.md#recovery-failed"
+              runbook_url: http://a2:8081/findings/recovery-failed
 
   - name: a Flink application that has ended needs no leader
     interval: 15s
@@ -154,7 +162,7 @@ tests:
           - exp_labels: { severity: critical, job: masterd, cluster: a }
             exp_annotations:
               summary: "No master of a leads"
-              description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads."
+              description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/findings.md#no-leader"
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
@@ -213,7 +221,7 @@ tests:
           - exp_labels: { severity: critical, job: masterd, cluster: a }
             exp_annotations:
               summary: "2 masters of a say that they lead"
-              description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id."
+              description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/findings.md#rivals"
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
@@ -434,7 +442,7 @@ tests:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 1m
         exp_samples:
-          - labels: 'ALERTS{alertname="MasterdCommandFailing",alertstate="firing",severity="critical",job="masterd",cluster="a"}'
+          - labels: 'ALERTS{alertname="MasterdCommandFailing",name="command-failing",alertstate="firing",severity="critical",job="masterd",cluster="a"}'
             value: 1
 
   - name: heartbeats go on taking longer than a tenth of the session timeout, or do for a minute

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { clusterRoutes } from "../../../src/api/cluster_routes.ts";
 import { dashboardRoutes } from "../../../src/dashboard/routes.ts";
+import { findingRoutes } from "../../../src/api/finding_routes.ts";
 import { openapiRoutes } from "../../../src/api/openapi_routes.ts";
 import { metricsRoutes } from "../../../src/api/metrics.ts";
 import type { JournalFeed } from "../../../src/api/events_feed.ts";
@@ -16,6 +17,7 @@ import { failsafeRoutes } from "../../../src/master/failsafe_calls.ts";
 import { takeoverRoutes } from "../../../src/master/takeover_calls.ts";
 import { programRoutes } from "../../../src/master/program/routes.ts";
 import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
+import { EXAMPLES } from "../../../tools/docs/manual/route_reference.ts";
 import project from "../../../deno.json" with { type: "json" };
 import { STATUS as EXAMPLE } from "../../support/examples/node_status.ts";
 import {
@@ -122,6 +124,7 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
   failsafeRoutes: failsafeRoutes(),
   takeoverRoutes: takeoverRoutes(),
+  findingRoutes: findingRoutes(),
   openapiRoutes: openapiRoutes(),
   programRoutes: programRoutes(
     { configuration: () => assert.fail(), logger: SILENT_LOGGER, signal: AbortSignal.abort() },
@@ -261,6 +264,27 @@ Deno.test("openapi.yaml matches the answers of the state API", async () => {
   await compare(`PUT ${STATE}/a`, 201, { operation: `PUT ${entry}`, body: "x", headers });
   await compare(`DELETE ${STATE}/a`, 412, { operation: `DELETE ${entry}` });
 });
+
+Deno.test("the examples of docs/http-api.md match openapi.yaml", () => {
+  for (const [name, { operationId, requestBody, responses }] of operations()) {
+    const example = EXAMPLES[String(operationId)];
+    if (example === null) continue;
+    const path = name.split(" ")[1]!;
+    const { target = path, request, status, response } = example!;
+    assert.match(target, new RegExp(`^${path.replace(/\{\w+\}/g, "[^/{]+")}$`));
+    const described = (responses as Record<number, Part>)[status];
+    assert.ok(described, `${name} has no status ${status}`);
+    assert.deepEqual(bodyDifferences(request, requestBody as Part), [], name);
+    assert.deepEqual(bodyDifferences(response, described), [], name);
+  }
+});
+
+function bodyDifferences(body: unknown, described: Part = {}): string[] {
+  const { content = {}, required } = resolved(described);
+  if (body === undefined) return required ? ["the body is missing"] : [];
+  const anyOf = Object.values(content as Record<string, Part>).map(({ schema }) => schema);
+  return anyOf.length === 0 ? ["no body is documented"] : differences(body, { anyOf });
+}
 
 Deno.test("differences() reports undocumented fields", () => {
   const schema = { $ref: "#/components/schemas/Role" };

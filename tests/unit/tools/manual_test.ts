@@ -3,6 +3,7 @@ import * as exitCodes from "../../../src/base/exit_codes.ts";
 import { flatCommands } from "../../../src/cli/command.ts";
 import { LISTED_COMMANDS } from "../../../src/cli/commands.ts";
 import { manual } from "../../../tools/docs/manual.ts";
+import { ALL_RULES, findingReference } from "../../../tools/docs/manual/finding_reference.ts";
 import { manPage } from "../../../tools/docs/manual/man_page.ts";
 import { EXIT_CODES } from "../../../tools/docs/manual/reference.ts";
 
@@ -27,4 +28,26 @@ Deno.test("manPage() contains every command, and no text that roff would interpr
   const known = /^\.(\\"|TH|SH|SS|B|I|TP|PP|RS|RE|nf|fi|sp)( |$)/;
   const orders = page.split("\n").filter((line) => /^[.']/.test(line));
   assert.deepEqual(orders.filter((line) => !known.test(line)), []);
+});
+
+Deno.test("findingReference() rejects a rule without an entry, and an entry without a rule", () => {
+  assert.throws(
+    () => findingReference([...ALL_RULES, { ...ALL_RULES[0]!, name: "new" }]),
+    /: new$/,
+  );
+  assert.throws(
+    () => findingReference(ALL_RULES.filter(({ name }) => name !== "paused")),
+    /: paused$/,
+  );
+});
+
+Deno.test("the alert rules name only findings that exist", async () => {
+  const rules = await Deno.readTextFile(
+    new URL("../../../conf/prometheus/masterd.rules.yml", import.meta.url),
+  );
+  const names = [...rules.matchAll(/(?:findings\.md#|name=~?")([a-z|-]+)/g)].flatMap(([, list]) =>
+    list!.split("|")
+  );
+  assert.ok(names.length > 0);
+  assert.deepEqual(names.filter((name) => !ALL_RULES.some((rule) => rule.name === name)), []);
 });

@@ -43,9 +43,7 @@ const SECTIONS: readonly (readonly [title: string, prefixes: readonly string[]])
   ["Logs, directories and SSH", ["env."]],
 ];
 
-const LINE_WIDTH = 100;
-
-/** Describes all keys in Markdown, formatted as by `deno fmt`. */
+/** Describes all keys in Markdown. */
 export function keyReference(keys: readonly Key<unknown>[]): string {
   return SECTIONS.flatMap(([title], section) => {
     const own = keys.filter(({ name }) => sectionOf(name) === section);
@@ -64,7 +62,7 @@ function sectionOf(name: string): number {
 
 function describeKey(key: Key<unknown>): string {
   const { description, otherNames = [], oldNames = [], environment, fallbacks = [] } = key;
-  return wrapItem([
+  return [
     `- \`${key.name}\`: ${description}`,
     ...(key.default === undefined ? [] : [`Default: ${code(key.default)}.`]),
     ...(fallbacks.length === 0
@@ -77,25 +75,15 @@ function describeKey(key: Key<unknown>): string {
     ...(otherNames.length === 0 ? [] : [`Other name: ${codes(otherNames, "or")}.`]),
     ...(oldNames.length === 0 ? [] : [`Deprecated: ${codes(oldNames, "and")}.`]),
     ...(key.isSensitive ? ["The value is never displayed."] : []),
-  ].join(" "));
-}
-
-/** Wraps a list item like `deno fmt`, which does not break lines inside code. */
-function wrapItem(text: string): string {
-  const lines: string[] = [];
-  for (const word of text.match(/(?:`[^`]*`|[^ `])+/g) ?? []) {
-    const line = `${lines.at(-1)} ${word}`;
-    if (lines.length > 0 && line.length <= LINE_WIDTH) lines[lines.length - 1] = line;
-    else lines.push(lines.length === 0 ? word : `  ${word}`);
-  }
-  return lines.join("\n");
+  ].join(" ");
 }
 
 function code(text: string): string {
   return text === "" ? "empty" : `\`${text}\``;
 }
 
-function codes(texts: readonly string[], conjunction: "and" | "or"): string {
+/** Lists texts as code in a sentence. */
+export function codes(texts: readonly string[], conjunction: "and" | "or"): string {
   const last = texts.length - 1;
   return [texts.slice(0, last).map(code).join(", "), code(texts[last]!)]
     .filter((part) => part !== "").join(` ${conjunction} `);

@@ -1,0 +1,24 @@
+/**
+ * Serves the manual's entry of a finding. Alerts and the web page link to it, because an installation may have no other
+ * web server with the manual.
+ * @module
+ */
+import { RequestError, textResponse } from "../net/http/server/responses.ts";
+import type { Route } from "../net/http/server/router.ts";
+
+/** Needs no token: a link cannot send one, and the text says nothing about this cluster. */
+export function findingRoutes(): Route[] {
+  return [{
+    method: "GET",
+    path: "/findings/:name",
+    access: "public",
+    answer: async (_, { name }) => {
+      // Loaded at the first request, so that the text stays out of the heap of an idle daemon.
+      const entry = (await import("./finding_entries.ts")).findingEntry(name!);
+      if (entry === undefined) {
+        throw new RequestError(404, "This version of masterd has no such finding");
+      }
+      return textResponse(200, entry, "text/plain; charset=utf-8");
+    },
+  }];
+}
