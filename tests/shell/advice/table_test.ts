@@ -3,7 +3,7 @@ import { RULES } from "../../../src/diagnosis/rules/diagnosis.ts";
 import type { Rule } from "../../../src/diagnosis/rules/finding.ts";
 import { APPLICATION_ENDED } from "../../../src/flink/application_rules.ts";
 import { FLINK_RULES } from "../../../src/flink/diagnosis.ts";
-import { commandsIn } from "./row.ts";
+import { possibleCommands } from "./advice_source.ts";
 import { FLINK_TABLE, TABLE, type Table } from "./table.ts";
 
 function assertComplete(
@@ -17,16 +17,17 @@ function assertComplete(
     const text = Deno.readTextFileSync(new URL(`../../${file}`, import.meta.url));
     assert.deepEqual(findings.filter((name) => !text.includes(name)), [], file);
   }
-  for (const rule of rules.filter(({ name }) => withoutCommand.includes(name))) {
-    assert.deepEqual(commandsIn(adviceOf(rule)), [], `${rule.name} needs a row`);
-  }
+  const withoutRow = rules.filter(({ name }) => withoutCommand.includes(name))
+    .flatMap((rule) => possibleCommands(rule).map((command) => `${rule.name}: ${command}`));
+  assert.deepEqual(withoutRow, []);
 }
 
-/** The source shows all branches. Advice without parameters may be a constant, which only its result shows. */
-function adviceOf(rule: Rule<never>): string {
-  const { advice } = rule as { advice?: () => string };
-  return advice?.length === 0 ? advice() : String(advice);
-}
+Deno.test("commands are also found in the functions and constants that advice uses", () => {
+  const of = (name: string) => possibleCommands(RULES.find((rule) => rule.name === name)!).join();
+  assert.match(of("command-failing"), /masterd reload/);
+  assert.match(of("different-versions"), /masterd resume/);
+  assert.match(of("zookeeper-disk"), /zookeeper\.sh/);
+});
 
 Deno.test("each finding has a row, unless its advice names no command", () => {
   assertComplete(TABLE, RULES);
