@@ -109,3 +109,10 @@ Deno.test("the rank in a name does not change the order of the queue", () => {
     0,
   ]);
 });
+
+Deno.test("the labels of suspect and partly reachable masters keep their stored form", () => {
+  assert.equal(candidatePrefix("id", RANKS.suspect), "_c_id-suspect-unfit-latch-");
+  assert.equal(rankOf("_c_id-suspect-unfit-latch-0000000007"), RANKS.suspect);
+  assert.equal(candidatePrefix("id", RANKS.partial), "_c_id-partial-unfit-latch-");
+  assert.equal(rankOf("_c_id-partial-unfit-latch-0000000007"), RANKS.partial);
+});
