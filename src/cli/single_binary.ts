@@ -92,10 +92,12 @@ async function provideFiles(homeDir: string, { printError }: CommandContext): Pr
   // A deployed version is complete, and must keep its checksums for a rollback.
   if (ifExists(() => Deno.lstatSync(join(homeDir, "bin")))?.isSymlink) return;
   const { BUNDLED_FILES } = await import("../hosts/bundled_file_list.ts");
-  const { written, kept } = writeBundledFiles(BUNDLED_FILES, homeDir);
+  const { written, kept, outdated } = writeBundledFiles(BUNDLED_FILES, homeDir);
   const directories = [...new Set(written.map((path) => path.split("/")[0]!))];
   if (written.length > 0) printError(`Unpacked ${listed(directories)} in ${homeDir}.`);
-  for (const path of kept.filter((path) => path.startsWith("bin/"))) {
+  // An outdated script can break a command, so each one names it. Other files are named once, after an upgrade.
+  const named = written.length > 0 ? kept : outdated.filter((path) => path.startsWith("bin/"));
+  for (const path of named) {
     printError(
       `[WARN] Kept your ${
         join(homeDir, path)

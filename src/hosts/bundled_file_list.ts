@@ -2,6 +2,7 @@
 // @ts-nocheck: Only Deno resolves imports of text, so editors would report each line.
 // The files that the single binary contains. `make manual` generates this list.
 import type { BundledFiles } from "./bundled_files.ts";
+import LICENSE from "../../LICENSE" with { type: "text" };
 import BIN_CLUSTER_STATUS_SH from "../../bin/cluster-status.sh" with { type: "text" };
 import BIN_CONFIG_SH from "../../bin/config.sh" with { type: "text" };
 import BIN_DEPLOY_CLUSTER_SH from "../../bin/deploy-cluster.sh" with { type: "text" };
@@ -52,6 +53,7 @@ import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
 import DOCS_METRICS_MD from "../../docs/metrics.md" with { type: "text" };
 import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
 import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
+import DOCS_OPENAPI_YAML from "../../docs/openapi.yaml" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
 import DOCS_PERFORMANCE_MD from "../../docs/performance.md" with { type: "text" };
 import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
@@ -104,8 +106,10 @@ import EXAMPLES_SYSTEMD_UNIT_README_MD from "../../examples/systemd-unit/README.
 import EXAMPLES_SYSTEMD_UNIT_MASTERD_UNIT_SH from "../../examples/systemd-unit/masterd-unit.sh" with { type: "text" };
 import EXAMPLES_SYSTEMD_UNIT_MASTERD_RULES from "../../examples/systemd-unit/masterd.rules" with { type: "text" };
 import EXAMPLES_SYSTEMD_UNIT_SETTINGS_YAML from "../../examples/systemd-unit/settings.yaml" with { type: "text" };
+import THIRD_PARTY_NOTICES from "../../third_party/NOTICES" with { type: "text" };
 
 export const BUNDLED_FILES: BundledFiles = {
+  "LICENSE": LICENSE,
   "bin/cluster-status.sh": BIN_CLUSTER_STATUS_SH,
   "bin/config.sh": BIN_CONFIG_SH,
   "bin/deploy-cluster.sh": BIN_DEPLOY_CLUSTER_SH,
@@ -156,6 +160,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/metrics.md": DOCS_METRICS_MD,
   "docs/monitoring.md": DOCS_MONITORING_MD,
   "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
+  "docs/openapi.yaml": DOCS_OPENAPI_YAML,
   "docs/operations.md": DOCS_OPERATIONS_MD,
   "docs/performance.md": DOCS_PERFORMANCE_MD,
   "docs/program.md": DOCS_PROGRAM_MD,
@@ -208,4 +213,5 @@ export const BUNDLED_FILES: BundledFiles = {
   "examples/systemd-unit/masterd-unit.sh": EXAMPLES_SYSTEMD_UNIT_MASTERD_UNIT_SH,
   "examples/systemd-unit/masterd.rules": EXAMPLES_SYSTEMD_UNIT_MASTERD_RULES,
   "examples/systemd-unit/settings.yaml": EXAMPLES_SYSTEMD_UNIT_SETTINGS_YAML,
+  "third_party/NOTICES": THIRD_PARTY_NOTICES,
 };

@@ -12,28 +12,30 @@ import { formatSums, parseSums } from "./deploy/manifest.ts";
 export type BundledFiles = Readonly<Record<string, string>>;
 
 /** Not SHA256SUMS as in a tarball, because that file may have been downloaded with the binary. */
-const WRITTEN_SUMS = ".sha256sums";
+export const WRITTEN_SUMS = ".sha256sums";
 /** The files of an installation that list the checksums of what masterd has put there. */
 export const SUM_FILES = [WRITTEN_SUMS, "SHA256SUMS", "current/sha256sums"];
 
 /**
- * Writes the files that are missing, and replaces the unchanged ones of another version. `kept` are the files that this
- * version would replace if the operator had not changed them.
+ * Writes the files that are missing, and replaces the unchanged ones of another version. `kept` are the files that the
+ * operator has changed, and `outdated` those of them that this version changes, too.
  */
 export function writeBundledFiles(
   files: BundledFiles,
   homeDir: string,
-): { written: string[]; kept: string[] } {
+): { written: string[]; kept: string[]; outdated: string[] } {
   const read = (path: string) => ifExists(() => Deno.readTextFileSync(join(homeDir, path)));
   const records = SUM_FILES.map((name) => parseSums(read(name) ?? ""));
   const sums = new Map(records[0]);
   const written: string[] = [];
   const kept: string[] = [];
+  const outdated: string[] = [];
   for (const [path, text] of Object.entries(files)) {
     const old = read(path);
     const isRecorded = (text: string) => records.some((sums) => sums.get(path) === sumOf(text));
     if (old !== undefined && old !== text && !isRecorded(old)) {
-      if (!isRecorded(text)) kept.push(path);
+      kept.push(path);
+      if (!isRecorded(text)) outdated.push(path);
       continue;
     }
     sums.set(path, sumOf(text));
@@ -42,7 +44,7 @@ export function writeBundledFiles(
     written.push(path);
   }
   if (written.length > 0) installFile(join(homeDir, WRITTEN_SUMS), { text: formatSums(sums) });
-  return { written, kept };
+  return { written, kept, outdated };
 }
 
 /** Writes a text, or copies a program, so that no other process and no power failure leaves a part of it. */

@@ -69,12 +69,16 @@ test(
     const run = (script: string) => succeed(network.host(1), script);
     await run(`./masterd init host1 host2 --no-workers --failover-time 20s --command 'sleep 600' \
     -D masterd.zookeeper.server=embedded; ./masterd start-cluster --wait=120`);
-    const lines = await run(`echo '# mine' | tee bin/own bin/lib/own VERSION >>bin/zookeeper.sh
-    LC_ALL=C sed 's/# Copies masterd/# COPIES masterd/' masterd >../new
-    ./masterd upgrade --no-restart ../new`);
+    const lines = await run(
+      `echo '# mine' | tee bin/own bin/lib/own VERSION docs/upgrade.md >>bin/zookeeper.sh
+    LC_ALL=C sed 's/# Copies masterd/# COPIES masterd/; s/# Installs, changes/# INSTALLS, changes/' masterd >../new
+    ./masterd upgrade --no-restart ../new`,
+    );
     assert.match(lines.join("\n"), /The upgrade replaces your bin\/zookeeper\.sh/);
     await run("grep mine bin/own; grep mine replaced/bin/zookeeper.sh; cmp masterd ../new");
     await run("grep mine bin/lib/own; grep mine replaced/VERSION");
+    await run("grep -x '# mine' docs/upgrade.md; grep INSTALLS examples/ansible/masterd.yml");
+    await run("ls LICENSE third_party/NOTICES docs/openapi.yaml");
     await succeed(network.host(2), "grep COPIES bin/deploy-cluster.sh; ./masterd leader");
   },
 );

@@ -11,7 +11,16 @@ export const LIST_FILE = `${ROOT}/src/hosts/bundled_file_list.ts`;
 
 /** Lists only files that git knows, so that no private file of a clone is published. */
 export function bundledFileList(): string {
-  const args = ["ls-files", "bin", "conf", "docs/*.md", "examples"];
+  const args = [
+    "ls-files",
+    "bin",
+    "conf",
+    "docs/*.md",
+    "docs/openapi.yaml",
+    "examples",
+    "LICENSE",
+    "third_party/NOTICES",
+  ];
   const paths = execFileSync("git", args, { cwd: ROOT, encoding: "utf8" }).trim().split("\n");
   const nameOf = (path: string) => path.replace(/\W+/g, "_").toUpperCase();
   return [

@@ -56,7 +56,7 @@ export function importProblem(file: string, specifier: string): string | undefin
   if (specifier.startsWith("node:")) return undefined;
   const target = ALIASES[specifier] ?? targetPath(path, specifier);
   if (target === undefined) return packageProblem(layer, specifier);
-  const isBundledFile = /^(bin|conf|docs|examples)\//.test(target);
+  const isBundledFile = /^((bin|conf|docs|examples|third_party)\/|LICENSE$)/.test(target);
   if (isBundledFile && path === "src/hosts/bundled_file_list.ts") return undefined;
   const targetLayer = layerOf(target) ?? target;
   if ((LEVELS.get(targetLayer) ?? Infinity) <= level) return undefined;

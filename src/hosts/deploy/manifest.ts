@@ -37,9 +37,28 @@ export async function readManifest(
   sourceDir: string,
   { parts, version, signal }: { parts: readonly Part[]; version: string; signal: AbortSignal },
 ): Promise<Manifest> {
+  const { directories, files } = await listEntries(sourceDir, { names: parts, signal });
+  const sum = createHash("sha256").update(JSON.stringify([directories, files])).digest("hex");
+  const architecture = await architectureOf(`${sourceDir}/masterd`) ??
+    await architectureOf(`${sourceDir}/bin/lib/runtime/masterd`);
+  return {
+    id: `${version}-${sum.slice(0, 12)}`,
+    sourceDir,
+    architecture,
+    parts,
+    directories,
+    files,
+  };
+}
+
+/** Lists these files and directories of `sourceDir` with all that they contain. */
+export async function listEntries(
+  sourceDir: string,
+  { names, signal }: { names: readonly string[]; signal: AbortSignal },
+): Promise<Pick<Manifest, "directories" | "files">> {
   const directories: ManifestEntry[] = [];
   const files: ManifestFile[] = [];
-  const pending: string[] = parts.toSorted();
+  const pending: string[] = names.toSorted();
   for (let path = pending.shift(); path !== undefined; path = pending.shift()) {
     signal.throwIfAborted();
     // sha256sum escapes such names.
@@ -56,17 +75,7 @@ export async function readManifest(
       pending.unshift(...content.map((name) => `${path}/${name}`));
     }
   }
-  const sum = createHash("sha256").update(JSON.stringify([directories, files])).digest("hex");
-  const architecture = await architectureOf(`${sourceDir}/masterd`) ??
-    await architectureOf(`${sourceDir}/bin/lib/runtime/masterd`);
-  return {
-    id: `${version}-${sum.slice(0, 12)}`,
-    sourceDir,
-    architecture,
-    parts,
-    directories,
-    files,
-  };
+  return { directories, files };
 }
 
 const ELF_MAGIC = 0x7f454c46;

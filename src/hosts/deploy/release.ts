@@ -2,7 +2,6 @@
  * The source of an upgrade: a tarball of `make dist`, or a binary of `make build`.
  * @module
  */
-import { existsSync } from "node:fs";
 import { OperationError } from "../errors.ts";
 import { localHost } from "../host.ts";
 import type { Operation } from "../installation.ts";
@@ -10,18 +9,8 @@ import { printableLine, runShell } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { architectureOf, type Manifest, parseSums, readManifest, sha256Of } from "./manifest.ts";
 
-/** Files of a tarball that no daemon needs. */
-const DOCUMENTATION = [
-  "docs",
-  "conf.example",
-  "README.md",
-  "CHANGELOG.md",
-  "SECURITY.md",
-  "LICENSE",
-  "third_party",
-  "VERSION",
-  "SHA256SUMS",
-];
+/** These describe the installed version, so unlike the documentation they are always replaced. */
+const VERSION_FILES = ["conf.example", "VERSION", "SHA256SUMS"];
 
 /** Unpacks a release into a temporary directory, verifies it, and lists `masterd` and `bin`. */
 export async function unpackRelease(
@@ -87,35 +76,27 @@ async function unpackBinary(
   );
 }
 
-/** The checksums of the files of a release that may replace the operator's. The program and the manual are not theirs. */
-export async function replacingFiles(
-  { sourceDir }: Manifest,
-  homeDir: string,
-): Promise<Map<string, string>> {
+/** The checksums of the files of a release that replace even those that the operator has changed. */
+export async function replacingFiles({ sourceDir }: Manifest): Promise<Map<string, string>> {
   const sums = parseSums(await Deno.readTextFile(`${sourceDir}/SHA256SUMS`));
-  // Otherwise, a file such as README.md is the operator's.
-  const hadTarball = existsSync(`${homeDir}/third_party/NOTICES`);
   return new Map(
-    [...sums].filter(([path]) =>
-      /^(bin\/(?!lib\/runtime\/)|conf\.example\/)/.test(path) ||
-      !hadTarball && DOCUMENTATION.includes(path)
-    ),
+    [...sums].filter(([path]) => /^(bin\/(?!lib\/runtime\/)|conf\.example\/|VERSION$)/.test(path)),
   );
 }
 
-/** Copies the manual and the examples of an unpacked release into the local installation. */
-export async function copyDocumentation(
+/** Copies the example configuration, the version number and the checksums into the local installation. */
+export async function copyVersionFiles(
   { sourceDir }: Manifest,
   operation: Operation,
 ): Promise<void> {
   const names = await Array.fromAsync(Deno.readDir(sourceDir), ({ name }) => name);
-  const paths = names.filter((name) => DOCUMENTATION.includes(name)).map((name) =>
+  const paths = names.filter((name) => VERSION_FILES.includes(name)).map((name) =>
     `${sourceDir}/${name}`
   );
   const words = [...paths, operation.installation.homeDir].map(quoted).join(" ");
   const problem = await problemOf(`cp -rf --preserve=mode ${words}`, operation);
   if (problem !== undefined) {
-    operation.output.printError(`[WARN] Cannot update the documentation: ${problem}`);
+    operation.output.printError(`[WARN] Cannot update ${VERSION_FILES.join(", ")}: ${problem}`);
   }
 }
 

@@ -100,12 +100,30 @@ export async function readRecordedSums(
   return parseSums(await session.run(ifPresent(`cat ${quoted(directory)}/sha256sums`)));
 }
 
+/** The text of the files that list what masterd has put into the installation. */
+export function readSumFiles(session: ShellSession, names = SUM_FILES): Promise<string> {
+  return session.run(ifPresent(`cat ${names.join(" ")}`));
+}
+
+/** The checksums of the paths that exist, or `unreadable`. */
+export async function readSums(
+  session: ShellSession,
+  paths: readonly string[],
+): Promise<Map<string, string>> {
+  const existing = await session.rows<[string]>(
+    ifPresent(forPaths("stat --printf='%n\\0'", paths)),
+    1,
+  );
+  const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
+  return new Map(existing.map(([path]) => [path, sums.get(path) ?? "unreadable"]));
+}
+
 /** The files that differ from their replacements, and of which no record says that masterd has put them there. */
 export async function readChangedFiles(
   session: ShellSession,
   replacements: ReadonlyMap<string, string>,
 ): Promise<string[]> {
-  const records = await session.run(ifPresent(`cat ${SUM_FILES.join(" ")}`));
+  const records = await readSumFiles(session);
   const paths = [...replacements.keys()];
   const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
   return [...sums].filter((sum) =>

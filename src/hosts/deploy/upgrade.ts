@@ -16,9 +16,10 @@ import { SystemdUnits } from "../systemd_restarter.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { explained, forPaths } from "./shell_session.ts";
 import { Deployment, type Target } from "./deployment.ts";
+import { updateDocumentation } from "./documentation.ts";
 import { checkTargetVersion } from "./target_version.ts";
 import { readChangedFiles, readLayout, readProcesses } from "./survey.ts";
-import { copyDocumentation, replacingFiles, unpackRelease } from "./release.ts";
+import { copyVersionFiles, replacingFiles, unpackRelease } from "./release.ts";
 import { linkVersion, versionOf, versionRunBy } from "./versions.ts";
 
 export interface UpgradeOptions {
@@ -63,7 +64,7 @@ export class Upgrade {
         checkTargetVersion(target, { ...operation, isForced, stagedDir: deployment.stagedDir })
       );
       if (deployment.exitCode === 0) {
-        const sums = await replacingFiles(manifest, installation.homeDir);
+        const sums = await replacingFiles(manifest);
         await deployment.forEach((target, print) => saveChangedFiles(target, { sums, print }));
       }
       await deployment.switch({
@@ -78,8 +79,13 @@ export class Upgrade {
     try {
       await deployment.forEach(reportOldDaemons);
       await deployment.updatePathCopies();
-      await deployment.finish(manifest);
-      await copyDocumentation(manifest, operation);
+      await deployment.finish();
+      // The local host gets more files than the others, even if it shares its directory with one of them.
+      const installations = deployment.targets.filter(({ host, progress }) =>
+        host.isLocal || progress.kind !== "shared"
+      );
+      await updateDocumentation(installations, { ...operation, sourceDir: manifest.sourceDir });
+      await copyVersionFiles(manifest, operation);
     } catch (error) {
       // The upgrade is complete, so Ctrl-C only ends the cleanup.
       if (!operation.signal.aborted) throw error;

@@ -3,6 +3,7 @@ import type { CommandContext } from "../../../src/cli/command_context.ts";
 import { COMMON } from "../../../src/cli/common_options.ts";
 import { parseOptions } from "../../../src/cli/options.ts";
 import { completeInstallation } from "../../../src/cli/single_binary.ts";
+import { sumOf } from "../../../src/hosts/bundled_files.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 
 const FILES = { "usr/bin/masterd": "1", "web/conf/masters": "" };
@@ -23,7 +24,7 @@ async function complete(root: TestDirectory, confDir: string, variables = {}): P
 
 Deno.test("completeInstallation() copies a binary out of a shared directory, but replaces none", async () => {
   await using root = await TestDirectory.create(FILES);
-  assert.match(await complete(root, "web/conf"), /^Unpacked bin/);
+  assert.match(await complete(root, "web/conf"), /^Unpacked LICENSE, bin, /);
   assert.deepEqual(await root.names("usr/bin"), ["masterd"]);
   assert.equal(await complete(root, "web/conf"), "");
   await root.write("usr/bin/masterd", "2");
@@ -59,4 +60,18 @@ Deno.test("completeInstallation() adds nothing to scripts that were copied into 
   });
   assert.equal(await complete(root, "usr/conf", { MASTERD_BIN: root.path("usr/bin/masterd") }), "");
   assert.deepEqual(await root.names("usr"), ["bin", "conf"]);
+});
+
+Deno.test("completeInstallation() updates the examples of an old tarball, and names changed ones once", async () => {
+  const [plain, edited] = ["examples/notify/mail.sh", "examples/notify/webhook.sh"] as const;
+  await using root = await TestDirectory.create({
+    ...FILES,
+    "web/SHA256SUMS": `${sumOf("old")}  ${plain}\n${sumOf("old")}  ${edited}\n`,
+    [`web/${plain}`]: "old",
+    [`web/${edited}`]: "mine",
+  });
+  assert.match(await complete(root, "web/conf"), /^Unpacked .*\n.* Kept your .*webhook\.sh.*$/);
+  assert.match(await root.read(`web/${plain}`), /^#!/);
+  assert.equal(await root.read(`web/${edited}`), "mine");
+  assert.equal(await complete(root, "web/conf"), "");
 });

@@ -22,9 +22,26 @@ Deno.test("writeBundledFiles() replaces the files of another version, but never 
   await using home = await TestDirectory.create({ foreign: "mine" });
   const write = (text: string) =>
     writeBundledFiles({ "bin/plain": text, edited: text, foreign: text }, home.path());
-  assert.deepEqual(write("1"), { written: ["bin/plain", "edited"], kept: ["foreign"] });
+  assert.deepEqual(write("1"), {
+    written: ["bin/plain", "edited"],
+    kept: ["foreign"],
+    outdated: ["foreign"],
+  });
   await home.write("edited", "mine");
-  assert.deepEqual(write("1"), { written: [], kept: ["foreign"] });
-  assert.deepEqual(write("2"), { written: ["bin/plain"], kept: ["edited", "foreign"] });
+  const kept = ["edited", "foreign"];
+  assert.deepEqual(write("1"), { written: [], kept, outdated: ["foreign"] });
+  assert.deepEqual(write("2"), { written: ["bin/plain"], kept, outdated: kept });
   assert.deepEqual([await home.read("bin/plain"), await home.read("edited")], ["2", "mine"]);
+});
+
+Deno.test("writeBundledFiles() reads and writes the stored format of .sha256sums", async () => {
+  await using home = await TestDirectory.create({
+    "docs/a.md": "1",
+    ".sha256sums": "6b86b273ff34fce19d6b804eff5a3f5747ada4eaa22f1d49c01e52ddb7875b4b  docs/a.md\n",
+  });
+  assert.deepEqual(writeBundledFiles({ "docs/a.md": "2" }, home.path()).written, ["docs/a.md"]);
+  assert.equal(
+    await home.read(".sha256sums"),
+    "d4735e3a265e16eee03f59718b9b5d03019c07d8b6c51f90da3a666eec13ab35  docs/a.md\n",
+  );
 });
