@@ -98,3 +98,26 @@ Deno.test("probe() does not wait for a process that keeps the output open", asyn
   const cause = await causeOf(command("sh", "-c", "sleep 1000 & echo $!; exit 1"));
   Deno.kill(Number(/output: (\d+)$/.exec(cause)![1]), "SIGKILL");
 });
+
+// tests/packages/random_faults has a real file system that stalls.
+Deno.test("probe() fails in a stalled working directory only if the check needs it, or failed before", async () => {
+  const hangsHere = command("sh", "-c", "test ! -e deno.json || exec sleep 1000");
+  const needsFile = command("test", "-e", "deno.json");
+  const needsNoFile = command("test", "!", "-e", "deno.json");
+  await causeOf(needsNoFile);
+  const { stat } = Deno;
+  const reply = Promise.withResolvers<Deno.FileInfo>();
+  Deno.stat = (path) => path === "." ? reply.promise : stat(path);
+  try {
+    await probe(hangsHere, { ...OPTIONS, timeoutMs: 2000 });
+    await probe(hangsHere, OPTIONS);
+    for (const target of [needsFile, needsNoFile, command("mkdir", "new")]) {
+      assert.match(await causeOf(target), /^The working directory does not respond/);
+    }
+  } finally {
+    Deno.stat = stat;
+    reply.resolve(await stat("."));
+    await reply.promise;
+  }
+  await probe(needsFile, OPTIONS);
+});

@@ -18,8 +18,7 @@ create_networks() {
 attach_disks() {
   local base="${hosts_dir}/$1"
   mount --bind "${hosts_dir}/observed" "${base}/root/observed"
-  # As on a local disk, entering the working directory of a running process reads nothing. Names in it still stall.
-  bindfs -f -o kernel_cache,attr_timeout=3600 "${base}/disk" "${base}/root/opt/masterd" &
+  bindfs -f -o kernel_cache "${base}/disk" "${base}/root/opt/masterd" &
   disks[$1]=$!
   wait_for 60 mountpoint -q "${base}/root/opt/masterd"
   # ZooKeeper syncs each write, which would be slow through bindfs.
@@ -93,7 +92,7 @@ plug_clients() { ip link set "client$1" up; }
 # The traffic of the cluster fills the queue. Not all kernels have netem.
 slow_down() { tc qdisc add dev "port$1" root tbf rate 64kbit burst 2kb latency 2s; }
 speed_up() { tc qdisc delete dev "port$1" root; }
-stall_disk() { stat "${hosts_dir}/$1/root/opt/masterd" >/dev/null && kill -STOP "${disks[$1]}"; }
+stall_disk() { kill -STOP "${disks[$1]}"; }
 stall_binary() { evict_pages "$1" && stall_disk "$1"; }
 resume_disk() { kill -CONT "${disks[$1]}"; }
 
