@@ -28,6 +28,8 @@ create_host() { # N
   tr -d - </proc/sys/kernel/random/uuid >"${root}/etc/machine-id"
   { echo 127.0.0.1 localhost && printf '10.77.0.%s host%s\n' 1 1 2 2 3 3 4 4; } >"${root}/etc/hosts"
   rm -f "${root}"/etc/{resolv.conf,systemd/system/*.wants/{nginx.service,*.timer}}
+  # The default key exchange takes most of the processor time of a login.
+  echo 'KexAlgorithms curve25519-sha256' >"${root}/etc/ssh/sshd_config.d/test.conf"
   chroot "${root}" useradd --create-home --shell /bin/bash ann
   for home in root home/ann; do
     install -D -m 600 "${hosts_dir}/key" "${root}/${home}/.ssh/id_ed25519"
