@@ -41,12 +41,12 @@ export async function tryPromise(cluster: Cluster, changedAt: number): Promise<v
   if (!await cluster.run("./masterd status --json")) return;
   if (/"severity": ?"(warning|critical)"/.test(record.last("operation")!.output)) return;
   const suspect = standbys.find((host) => cluster.conditions.some((each) => each.host === host));
+  const target = suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!;
   // Nothing shows how a congested link will behave, that a hook or the command will fail, or that a hook will not mount a missing volume.
-  const isPromised = !has(cluster, ["failing_hook", "failing_command", "slow_link"]) &&
-    !(setup.hasHooks && has(cluster, ["late_mount"]));
-  await switchOver(cluster, suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!, {
-    isPromised,
-  });
+  const isPromised = !has(cluster, ["slow_link"]) && !has(cluster, ["failing_hook"], leader) &&
+    !has(cluster, ["failing_command"], target) &&
+    !(setup.hasHooks && has(cluster, ["late_mount"], target));
+  await switchOver(cluster, target, { isPromised });
 }
 
 /** Returns false if ZooKeeper keeps a slow or stalled leader, with which masterd promises nothing. */

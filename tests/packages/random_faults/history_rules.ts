@@ -3,7 +3,7 @@ import type { Entry, RunRecord } from "./record.ts";
 import type { Breaches, Span, Timeline } from "./timeline.ts";
 
 /** These end a daemon, and with it what it has not yet been able to record. */
-const DEATHS = ["power_off", "crash", "late_mount", "replace", "restart_daemon"] as const;
+const DEATHS = ["power_off", "crash", "late_mount", "replace"] as const;
 
 /** A time for which the history reports an outage, and how much of it was without service. */
 interface Listed {
@@ -21,10 +21,9 @@ export function* missingOutages(record: RunRecord, timeline: Timeline): Breaches
       record.between("answer", to + 1, Infinity)[0]!,
     ];
     const isRestart = before.instance !== after.instance;
-    const isBeyondMaster = timeline.had(isRestart ? ["slow_link"] : ["slow_link", "cut"], [
-      before.at,
-      to,
-    ]);
+    const isBeyondMaster = [before.host, after.host].some((host) =>
+      timeline.had(isRestart ? ["slow_link"] : ["slow_link", "cut"], [before.at, to], host)
+    );
     if (
       isBeyondMaster || !couldRecord(record, timeline, after) || timeline.hadEarlierRelease(outage)
     ) continue;
@@ -59,11 +58,14 @@ function couldRecord(
   timeline: Timeline,
   { at, host }: Entry<"answer">,
 ): boolean {
-  const { noticeMs } = timeline.limits;
+  const { noticeMs, effectMs } = timeline.limits;
   const read = record.between("status", at + noticeMs, Infinity)
     .find((status) => timeline.hadZooKeeper(host, [status.at - noticeMs, status.at]));
-  return read !== undefined && !timeline.had(DEATHS, [at, read.at], host) &&
-    !timeline.hadEarlierRelease([at, read.at]);
+  if (read === undefined || timeline.hadEarlierRelease([at, read.at])) return false;
+  // With ZooKeeper, a daemon writes immediately, and also before an orderly stop.
+  return timeline.hadZooKeeper(host, [at - noticeMs, at + effectMs])
+    ? !timeline.had(DEATHS, [at, at + effectMs], host)
+    : !timeline.had([...DEATHS, "restart_daemon"], [at, read.at], host);
 }
 
 /** The last version of each entry, oldest first, with the outages that the earlier release has dropped. */

@@ -122,12 +122,13 @@ function* secondMounts(record: RunRecord, timeline: Timeline): Breaches {
 }
 
 function* stallsThatStop(record: RunRecord, timeline: Timeline): Breaches {
+  const isEvictable = !timeline.setup.hasAddress && timeline.setup.form !== "system binary";
   for (const { at, host } of record.all("miss")) {
     const span = [at - timeline.limits.noticeMs, at] as const;
     const isOnlyStall = timeline.conditionsIn(span)
       .every((each) => each.host === host && STALLS.includes(each.name));
     if (!isOnlyStall || !timeline.had(STALLS, [at, at])) continue;
-    if (timeline.had(["stall_binary"], span) && !timeline.setup.hasAddress) continue;
+    if (timeline.had(["stall_binary"], span) && isEvictable) continue;
     const { instance } = record.last("answer", at)!;
     const hasStopped = record.between("answer", at, Infinity)[0]?.instance !== instance;
     const isRequested = timeline.operationsIn([at - timeline.limits.effectMs, at]).length > 0;
@@ -165,7 +166,7 @@ function* missedLimits(record: RunRecord): Breaches {
 function* missingEffects(record: RunRecord, timeline: Timeline): Breaches {
   for (const operation of record.all("operation")) {
     const { at, from, code, command, effect, defects } = operation;
-    if (code !== 0 || timeline.wasStruck([from - timeline.limits.noticeMs, at])) continue;
+    if (code !== 0 || timeline.wasStruck([from, at])) continue;
     for (const defect of [...defects, effect && missingEffect(effect, operation, timeline)]) {
       if (defect !== undefined) yield [at, `${command}: ${defect}`];
     }

@@ -188,6 +188,20 @@ Deno.test("judge() expects the outages within a leadership, and each time of ser
   assertBreaks(list(say(move(), 250, {}), { outages: [outage] }), "complete history");
 });
 
+Deno.test("judge() excuses a missing outage only by a fault of its own host at that time", () => {
+  const unlisted = (name: StepName, host: number, second: number): RunRecord => {
+    const record = list(say(move({ resumesAt: 108, host: 1 }), 250, {}), {});
+    record.add("conditions", { conditions: [{ name, host }] }, second * 1000);
+    record.add("conditions", { conditions: [] }, 130_000);
+    return record;
+  };
+  assertBreaks(unlisted("slow_link", 1, 100));
+  assertBreaks(unlisted("slow_link", 3, 100), "true history");
+  assertBreaks(unlisted("crash", 1, 109));
+  assertBreaks(unlisted("crash", 1, 115), "true history");
+  assertBreaks(unlisted("restart_daemon", 1, 109), "true history");
+});
+
 Deno.test("judge() lets a stalled disk neither stop the service nor keep the address", () => {
   const record = suffer(move(), "stall_binary");
   record.add("holders", { hosts: [1, 2] }, 104_000);
