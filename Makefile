@@ -63,7 +63,7 @@ notices: ## Generates third_party after a change of Deno or a dependency; needs 
 newest: ## Checks types and runs the unit tests with the newest Deno
 	@tools/test/newest.sh
 
-manual: ## Generates the man page, the table of configuration keys, and the list of files in the binary
+manual: ## Generates the man page, the reference pages of docs, and the list of files in the binary
 	@tools/deno.sh run --allow-all --no-check tools/build/bundled_file_list.ts
 	@tools/deno.sh run --allow-all --no-check tools/docs/manual.ts
 

@@ -33,6 +33,8 @@ export interface CommandGroup {
   summary: string;
   isInternal?: true;
   notes?: readonly string[];
+  /** Also shown in the help of each subcommand. */
+  sharedNotes?: readonly string[];
   commands: Readonly<Record<string, Command>>;
 }
 

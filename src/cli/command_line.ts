@@ -79,7 +79,7 @@ async function printVersion(args: readonly string[], context: ProcessContext): P
 
 async function runGroup(
   group: string,
-  { commands }: CommandGroup,
+  { commands, sharedNotes = [] }: CommandGroup,
   [name, ...args]: readonly string[],
   context: ProcessContext,
 ): Promise<number> {
@@ -89,7 +89,8 @@ async function runGroup(
     throw new UsageError(`write options after the subcommand of ${group}, not before it; ${hint}`);
   }
   const command = findCommand(name, commands, { group });
-  return await runCommand(`${group} ${name}`, command, args, context);
+  const notes = command.notes ? [...command.notes, "", ...sharedNotes] : sharedNotes;
+  return await runCommand(`${group} ${name}`, { ...command, notes }, args, context);
 }
 
 async function runCommand(

@@ -44,10 +44,41 @@ export const JSON_OUTPUT: OptionSpecs = { "json": flag("Prints JSON") };
 /** Options of the commands that read the configuration and can print JSON. */
 export const REPORTING: OptionSpecs = { ...JSON_OUTPUT, ...COMMON };
 
+/** The exit codes in the help of the commands that call other hosts. */
+export const HOST_EXIT_CODES = [
+  "Exit codes (if hosts fail, the code is that of the first one):",
+  "   0  success on all hosts",
+  "   1  refused, or a host failed",
+  "  78  invalid configuration",
+  " 124  a host did not respond within MASTERD_SSH_TIMEOUT",
+  " 127  a host lacks masterd or another program",
+  " 255  SSH failed",
+];
+
 /** Help for the commands that call other hosts. */
 export const HOST_NOTES = [
   "Other hosts are called over SSH, MASTERD_SSH_PARALLEL (16) at a time, each for at most MASTERD_SSH_TIMEOUT",
-  "seconds (600). The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+  "seconds (600).",
+  "",
+  ...HOST_EXIT_CODES,
+];
+
+/** The exit codes in the help of masters and workers. */
+export const DAEMON_EXIT_CODES = [
+  "Exit codes:",
+  "   0  stopped by SIGTERM or SIGINT",
+  "   1  cannot start, for example because a port is in use",
+  "   2  unexpected error; see the log",
+  "  70  an invariant is violated: a bug in masterd",
+  "  75  under systemd: a file is missing that may appear later in the boot",
+  "  78  invalid configuration",
+];
+
+/** The exit codes in the help of the commands that only print a part of the configuration. */
+export const PRINTING_EXIT_CODES = [
+  "Exit codes:",
+  "   0  success",
+  "  78  invalid configuration",
 ];
 
 /** For the commands that stop or reload a running program. */

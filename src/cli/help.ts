@@ -5,12 +5,15 @@ import {
   type Example,
   TASKS,
 } from "./command.ts";
-import type { OptionSpec } from "./options.ts";
+import { acceptedOptions, type OptionSpec } from "./options.ts";
 import { PLAIN, type Style } from "../base/text/style.ts";
 
 /** The help text of one command. */
 export function commandHelp(name: string, command: Command, style: Style = PLAIN): string {
   const { summary, notes = [], options, examples } = command;
+  const limits = Object.entries(options).filter(([, { isRefused }]) => isRefused).map((
+    [long, { summary }],
+  ) => `  --${long} is not supported: ${summary}.`);
   return [
     `${style.heading("Usage:")} ${usageOf(name, command)}`,
     "",
@@ -19,9 +22,12 @@ export function commandHelp(name: string, command: Command, style: Style = PLAIN
     "",
     style.heading("Options:"),
     ...twoColumns(
-      Object.entries(options).map(([long, spec]) => [optionUsage(long, spec), spec.summary]),
+      Object.entries(acceptedOptions(options)).map((
+        [long, spec],
+      ) => [optionUsage(long, spec), spec.summary]),
     ),
     ...exampleSection(examples, style),
+    ...limits.length === 0 ? [] : ["", style.heading("Limits:"), ...limits],
   ].join("\n");
 }
 
@@ -38,7 +44,7 @@ export function usageOf(name: string, { operands, options }: Command): string {
 /** The help text of a group of commands. */
 export function groupHelp(
   name: string,
-  { summary, notes = [], commands }: CommandGroup,
+  { summary, notes = [], sharedNotes = [], commands }: CommandGroup,
   style: Style = PLAIN,
 ): string {
   return [
@@ -46,6 +52,7 @@ export function groupHelp(
     "",
     summary,
     ...section(notes),
+    ...section(sharedNotes),
     "",
     style.heading("Commands:"),
     ...commandList(commands),

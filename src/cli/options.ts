@@ -29,9 +29,16 @@ export interface OptionSpec {
   impliedValue?: string;
   values?: ValueKind;
   summary: string;
+  /** The command parses this option only to say why it does not support it. `summary` is that reason. */
+  isRefused?: boolean;
 }
 
 export type OptionSpecs = Readonly<Record<string, OptionSpec>>;
+
+/** The options that help, man page and completion offer. */
+export function acceptedOptions(options: OptionSpecs): OptionSpecs {
+  return Object.fromEntries(Object.entries(options).filter(([, { isRefused }]) => !isRefused));
+}
 
 /** The arguments of a command that are not options. */
 export interface OperandSpec {

@@ -118,11 +118,10 @@ export function withFlink(table: CommandTable): CommandTable {
     Object.entries(all).map(([name, command]) => {
       const variant = VARIANTS[name];
       if (variant === undefined || isGroup(command)) return [name, command];
-      const summary = typeof variant === "object"
-        ? `Refused: ${variant.refusal}`
-        : "Acts on the Apache Flink in this directory";
+      const isRefused = typeof variant === "object";
+      const summary = isRefused ? variant.refusal : "Acts on the Apache Flink in this directory";
       const options = {
-        "flink": text("DIR", summary, "directory"),
+        "flink": { ...text("DIR", summary, "directory"), isRefused },
         ...EXTRAS[name]?.options,
         ...command.options,
       };

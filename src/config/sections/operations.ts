@@ -10,7 +10,7 @@ export const KEYS = {
   managed: defineKey("masterd.cluster.managed", parseBoolean, {
     default: "false",
     description:
-      "Whether start-cluster.sh installs masterd on new hosts and starts the servers of zoo.cfg, and stop-cluster.sh stops them.",
+      "Whether masterd start-cluster installs masterd on new hosts and starts the servers of zoo.cfg, and masterd stop-cluster stops them.",
   }),
   flinkTimeout: defineKey("masterd.flink.unresponsive-timeout", parsePositiveDuration, {
     default: "30 s",

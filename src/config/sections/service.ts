@@ -19,7 +19,7 @@ export const KEYS = {
   }),
   virtualIp: defineKey("masterd.jobmanager.virtual-ip", parseVirtualIps, {
     description:
-      "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 or 10.0.0.9/24 on eth0; up to 8, separated by commas. The default interface is the one in that subnet.",
+      "IPv4 or IPv6 addresses that only the leader's host has, such as 10.0.0.9/24 or 10.0.0.9/24 on eth0; up to 256, separated by commas. The default interface is the one in that subnet.",
   }),
   virtualIpRemoval: defineKey("masterd.jobmanager.virtual-ip-removal", oneOf("kernel", "guard"), {
     description:

@@ -95,6 +95,21 @@ Deno.test("runCommandLine() explains each command without reading any file", asy
   }
 });
 
+Deno.test("the help of each listed command has its exit codes", async () => {
+  for (const [name, { isInternal }] of flatCommands(COMMANDS)) {
+    if (isInternal) continue;
+    const { out } = await run(...name.split(" "), "--help");
+    assert.match(out.join("\n"), /exit code.*:\n +\d+ {2}\w/i, name);
+  }
+});
+
+Deno.test("the help lists --flink as an option only if the command supports Flink", async () => {
+  const options = async (name: string) =>
+    /^Options:\n(.+\n)+/m.exec((await run(name, "--help")).out.join("\n"))![0];
+  assert.match(await options("status"), /--flink/);
+  assert.doesNotMatch(await options("init"), /--flink/);
+});
+
 Deno.test("runCommandLine() lists the commands of a group in its help", async () => {
   for (const word of ["--help", "-h", "help"]) {
     const { code, out } = await run("state", word);

@@ -6,7 +6,7 @@ import {
 } from "../../../src/cli/command.ts";
 import { COMMON } from "../../../src/cli/common_options.ts";
 import { FIRST_STEPS, optionUsage, usageOf } from "../../../src/cli/help.ts";
-import type { OptionSpec } from "../../../src/cli/options.ts";
+import { acceptedOptions, type OptionSpec } from "../../../src/cli/options.ts";
 import { ENVIRONMENT, EXIT_CODES, FILES } from "./reference.ts";
 
 const DESCRIPTION = [
@@ -49,7 +49,7 @@ function referenceLines(): string[] {
     ...FILES.flatMap(([path, meaning]) => [".TP", `.I ${plain(path)}`, plain(meaning)]),
     ".SH SEE ALSO",
     "README.md and the docs directory of the installation;",
-    "docs/configuration.md describes all configuration keys.",
+    "docs/configuration.md describes all configuration keys, and docs/findings.md all findings.",
   ];
 }
 
@@ -59,6 +59,7 @@ function entryLines([name, entry]: [string, Command | CommandGroup]): string[] {
     ...heading(`masterd ${name} \\fIcommand\\fR`),
     plain(`${entry.summary}.`),
     ...noteLines(entry.notes),
+    ...noteLines(entry.sharedNotes),
     ...Object.entries(entry.commands).flatMap(([word, command]) =>
       commandLines(`${name} ${word}`, command)
     ),
@@ -66,7 +67,9 @@ function entryLines([name, entry]: [string, Command | CommandGroup]): string[] {
 }
 
 function commandLines(name: string, command: Command): string[] {
-  const own = Object.entries(command.options).filter(([name, spec]) => COMMON[name] !== spec);
+  const own = Object.entries(acceptedOptions(command.options)).filter(([name, spec]) =>
+    COMMON[name] !== spec
+  );
   return [
     ...heading(plain(usageOf(name, command))),
     plain(`${command.summary}.`),

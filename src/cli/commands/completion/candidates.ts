@@ -3,7 +3,12 @@ import { formatHost } from "../../../config/values/host_port.ts";
 import { type Command, type CommandGroup, isGroup } from "../../command.ts";
 import { LISTED_COMMANDS } from "../../commands.ts";
 import { flag, HELP } from "../../common_options.ts";
-import type { OptionSpec, OptionSpecs, ValueKind } from "../../options.ts";
+import {
+  acceptedOptions,
+  type OptionSpec,
+  type OptionSpecs,
+  type ValueKind,
+} from "../../options.ts";
 
 /** What may stand at the end of a command line. The shell itself finds files, directories and programs. */
 export interface Candidates {
@@ -61,7 +66,7 @@ function inCommand(args: readonly string[], { options, operands }: Command): Exp
   const current = args.at(-1)!;
   const prefix = /^(--[\w-]+=|-D(?=.))/.exec(current)?.[0];
   if (prefix) return { values: optionOf(prefix.replace("=", ""))?.values ?? "any", prefix };
-  if (current.startsWith("-")) return oneOf(options, "--");
+  if (current.startsWith("-")) return oneOf(acceptedOptions(options), "--");
   return { values: operands?.values?.[position] ?? operands?.values?.at(-1) ?? "any" };
 }
 

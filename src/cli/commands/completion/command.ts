@@ -5,7 +5,13 @@ export const COMPLETION: Declaration = {
   name: "completion",
   task: "setup",
   summary: "Prints a shell completion script",
-  notes: ["Also completes the names of masters and configuration keys."],
+  notes: [
+    "Also completes the names of masters and configuration keys.",
+    "",
+    "Exit codes:",
+    "   0  success",
+    "  64  the shell is missing or unknown",
+  ],
   operands: { usage: "bash|zsh|fish", min: 1, max: 1, values: [["bash", "zsh", "fish"]] },
   options: HELP,
   examples: [

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag } from "../../common_options.ts";
+import { COMMON, flag, HOST_EXIT_CODES } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const DEPLOY_CLUSTER: Declaration = {
@@ -12,7 +12,8 @@ export const DEPLOY_CLUSTER: Declaration = {
     "them. When all hosts are ready, each switches to the new version and keeps the old one as `previous`.",
     "If masterd belongs to a package, only the configuration is copied, and there are no versions.",
     "Running masters then run masterd.jobmanager.validate; a failure is a warning.",
-    "The exit code is that of the first host that failed: 124 for a timeout, 255 if SSH failed.",
+    "",
+    ...HOST_EXIT_CODES,
   ],
   options: {
     "dry-run": flag("Prints what would be changed"),

@@ -12,7 +12,12 @@ export const INIT: Declaration = {
     "only with --witness. -D and -z are written to flink-conf.yaml.",
     "The default failover time is 3300ms; with --after-stop 6s, with --zookeeper 10s, with --watchdog 12s or more.",
     "",
-    "Exits with 1 and writes nothing if a host has an error, or if your changes to a file would be lost.",
+    "",
+    "Exit codes:",
+    "   0  success",
+    "   1  a host has an error, or your changes to a file would be lost; nothing was written",
+    "  64  invalid command line",
+    "  78  the configuration would be invalid",
   ],
   operands: { usage: "[[USER@]HOST[:PORT]...]", min: 0, max: Infinity },
   options: {

@@ -1,11 +1,12 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON } from "../../common_options.ts";
+import { COMMON, DAEMON_EXIT_CODES } from "../../common_options.ts";
 import { HOST_ACCESS, STATE_ACCESS } from "../../permissions.ts";
 
 export const JOBMANAGER: Declaration = {
   name: "jobmanager",
   task: "daemons",
   summary: "Runs a master",
+  notes: DAEMON_EXIT_CODES,
   options: {
     "host": {
       kind: "text",

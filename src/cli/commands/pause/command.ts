@@ -12,7 +12,7 @@ export const PAUSE: Declaration = {
     "If failovers are already paused, nothing changes, including the reason.",
     "",
     "Exit codes:",
-    "   0  failovers are paused, possibly before the command",
+    "   0  failovers are now paused, or already were",
     "  69  ZooKeeper cannot be reached",
     "  75  timeout: there is no leader, or a switchover is in progress; nothing was changed",
     "  78  invalid configuration",
@@ -38,7 +38,7 @@ export const RESUME: Declaration = {
   summary: "Resumes failovers after a pause",
   notes: [
     "Exit codes:",
-    "   0  failovers are not paused, possibly before the command",
+    "   0  the pause has ended, or there was none",
     "  69  ZooKeeper cannot be reached",
     "  78  invalid configuration",
   ],

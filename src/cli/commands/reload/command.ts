@@ -9,8 +9,12 @@ export const RELOAD: Declaration = {
   notes: [
     "Each master and worker reads the files of its own host, so deploy them first. Other hosts are called over SSH.",
     "Prints what each daemon has applied, and which changes need a restart. Daemons keep their own -D and -z.",
-    "Exits with 78 if a configuration was rejected, and with 1 if a daemon was not reached.",
     "To make your program read its own configuration again, use `masterd program reload`.",
+    "",
+    "Exit codes:",
+    "   0  all daemons have accepted the configuration; some changes may need a restart",
+    "   1  a daemon was not reached, or none is running",
+    "  78  invalid configuration, or a daemon has rejected it",
   ],
   options: {
     "local": flag("Reloads only the daemons of this host"),

@@ -210,7 +210,8 @@ export const STATE: Declaration = {
   notes: [
     "ls, get, history and fsck read ZooKeeper and the storage directly and do not need a leader. put, rm and",
     "gc send requests to the leader. They need the token of masterd.token-file or run on the leader's host.",
-    "",
+  ],
+  sharedNotes: [
     "Exit codes:",
     "   0  success",
     "   1  the entry or version does not exist, is not the expected version, is corrupt or too large, or a",

@@ -11,7 +11,7 @@ export const SWITCHOVER: Declaration = {
     "the new leader does not take over in time, the old leader takes leadership back.",
     "",
     "Exit codes:",
-    "   0  the requested master is the leader, possibly before the command",
+    "   0  the requested master is now the leader, or already was",
     "   1  rejected; nothing was changed",
     "  69  ZooKeeper cannot be reached",
     "  75  not completed; the output names the current leader",

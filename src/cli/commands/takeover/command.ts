@@ -15,7 +15,7 @@ export const TAKEOVER: Declaration = {
     "back: the master then restarts the command as an ordinary leader, or stops it.",
     "",
     "Exit codes:",
-    "   0  this master leads, possibly before the command",
+    "   0  this master is now the leader, or already was",
     "   1  refused, or --force is missing; nothing was changed",
     "  69  no master of this host answers",
     "  75  the service is not up yet, or the outcome is unknown",

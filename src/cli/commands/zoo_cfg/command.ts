@@ -5,6 +5,13 @@ export const ZOO_CFG: Declaration = {
   name: "zoo-cfg",
   task: "scripts",
   summary: "Prints the complete zoo.cfg of one ZooKeeper server",
+  notes: [
+    "Exit codes:",
+    "   0  success",
+    "   1  --install cannot write to the data directory",
+    "  64  invalid command line",
+    "  78  invalid configuration, or the data directory belongs to another server",
+  ],
   options: {
     "peer-id": text("N", "Server ID: the N of server.N"),
     "field": text("NAME", "Prints only this setting"),
