@@ -58,6 +58,12 @@ Program and addresses:
     remedy: >-
       Fix the cause on that host, such as a process that keeps a mount busy. The finding ends when
       the hook succeeds at the next stop or restart of the command.
+  service-down:
+    meaning: >-
+      A leader is published, but does not serve, and no other finding says why. This is normal while
+      it stops its command for a move or a restart.
+    remedy: >-
+      Wait. If the finding lasts, read the log of that master.
   slow-start:
     meaning: >-
       The command has used half of `masterd.jobmanager.ready-timeout` and is still not ready. When
