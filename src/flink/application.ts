@@ -90,6 +90,8 @@ const ApplicationRecord = v.object({
   originMs: orAbsent(v.number()),
   progress: orAbsent(Progress),
   upgrade: orAbsent(Upgrade),
+  /** The settings that Flink has copied into the job. */
+  settings: orAbsent(v.record(v.string(), v.string())),
 });
 const ArgumentsRecord = v.object({ id: Id, arguments: v.array(v.string()) });
 

@@ -16,27 +16,57 @@ const OUTCOMES: Readonly<Record<ApplicationEnd["outcome"], string>> = {
 
 const CONTINUE_UPGRADE = "Unless `masterd job upgrade` is still running, repeat it";
 
-/** After the end of the job, no other rule applies: the daemons are meant to be stopped. */
+/** Completes "The job …". */
+export function howItEnded({ outcome }: ApplicationEnd): string {
+  return OUTCOMES[outcome];
+}
+
+/** The commands that an ended application waits for. */
+export function waysToContinue(jobId: string): string {
+  return "To keep its state: `masterd job resume`, or `masterd job upgrade` with another jar. " +
+    "To start without it: `masterd start-cluster --application -- ARGUMENTS`. " +
+    `If it is no longer needed: \`masterd job dismiss ${jobId}\``;
+}
+
 export const APPLICATION_ENDED: Rule<FlinkSnapshot> = rule({
   name: "application-ended",
   severity: "critical",
   when: ({ application }) => application?.end,
-  onlyWarns: ({ outcome }) => outcome !== "failed",
-  sentence: ({ outcome, time, exception, restorePoint }, { application }) =>
+  onlyWarns: ({ outcome }) => outcome === "finished",
+  sentence: ({ outcome, time, exception, restorePoint }) =>
     `The cluster has ended, because its job ${OUTCOMES[outcome]} at ${time}` +
     (exception ? ` (${exception})` : "") +
-    (application!.upgrade
-      ? "; `masterd job upgrade` is unfinished"
-      : restorePoint
-      ? `; \`masterd job resume\` continues it from ${restorePoint.path}`
-      : ""),
+    (restorePoint ? `; \`masterd job resume\` continues it from ${restorePoint.path}` : ""),
   advice: ({ outcome }, { application }) =>
-    application!.upgrade
-      ? CONTINUE_UPGRADE
-      : (outcome === "failed" || outcome === "ended" ? "`masterd logs` shows how it ended. " : "") +
-        "To keep its state: `masterd job resume`, or `masterd job upgrade` with another jar. " +
-        "To start without it: `masterd start-cluster --application -- ARGUMENTS`",
+    (outcome === "failed" || outcome === "ended" ? "`masterd logs` shows how it ended. " : "") +
+    waysToContinue(application!.jobId),
 });
+
+const UPGRADE_UNFINISHED: Rule<FlinkSnapshot> = rule({
+  name: "job-upgrade-unfinished",
+  severity: "critical",
+  isTolerated: true,
+  when: ({ application }) => application?.upgrade,
+  // While the daemons are meant to run, other rules say whether the job does.
+  onlyWarns: (_, { application }) => application!.end === undefined,
+  sentence: (step, { application }) =>
+    `An upgrade of the job is unfinished, in the step "${step}"` +
+    (application!.end?.exception ? `; the job has failed (${application!.end.exception})` : ""),
+  advice: () => CONTINUE_UPGRADE,
+});
+
+/** After the end of the job, the daemons are meant to be stopped, so only one rule applies. Undefined until then. */
+export function ruleAfterEnd({ application }: FlinkSnapshot): Rule<FlinkSnapshot> | undefined {
+  return application?.end && (application.upgrade ? UPGRADE_UNFINISHED : APPLICATION_ENDED);
+}
+
+/** What to do about a cluster without JobManagers. */
+export function howToStart({ application }: FlinkSnapshot): string {
+  if (application?.upgrade) return CONTINUE_UPGRADE;
+  return application?.hasEnded
+    ? `The job of the application is over. ${waysToContinue(application.jobId)}`
+    : "Run `masterd start-cluster`";
+}
 
 /** Findings about a restart that would run something else than what was started. */
 export const CHANGE_RULES: readonly Rule<FlinkSnapshot>[] = [
@@ -64,14 +94,7 @@ export const CHANGE_RULES: readonly Rule<FlinkSnapshot>[] = [
       `The job can fail at the next failover. ${RESTORE_JARS}. ` +
       "After putting jars back, run `masterd rolling-restart`: a daemon keeps those that it has opened",
   }),
-  rule({
-    name: "job-upgrade-unfinished",
-    severity: "warning",
-    isTolerated: true,
-    when: ({ application }) => application?.upgrade,
-    sentence: (step) => `An upgrade of the job is unfinished, in the step "${step}"`,
-    advice: () => CONTINUE_UPGRADE,
-  }),
+  UPGRADE_UNFINISHED,
 ];
 
 export function invisibleJobs(jobs: readonly StoredJob[]): string {
@@ -88,8 +111,11 @@ export function throughSavepoints(jobs: readonly StoredJob[]): string {
 
 export const APPLICATION_WITHOUT_JOB: Rule<FlinkSnapshot> = rule({
   name: "application-without-job",
-  severity: "warning",
+  severity: "critical",
   when: ({ application, jobs }) => application && jobs && !jobs.some(isActive) || undefined,
+  // A job that an upgrade has stopped with a savepoint has this state, too.
+  onlyWarns: (_, { application, jobs }) =>
+    !application!.upgrade && jobs!.length > 0 && jobs!.every(({ state }) => state === "FINISHED"),
   sentence: () => "The application has no running job",
   advice: (_, { application }) =>
     application!.upgrade

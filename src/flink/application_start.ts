@@ -1,5 +1,11 @@
+/**
+ * Decides whether a start continues the recorded application or replaces it. The record is all that leads back to the
+ * state of an ended job, so only a command that names another application, or dismisses this one, removes it.
+ * @module
+ */
 import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
+import { OperationError } from "../hosts/errors.ts";
 import {
   type Application,
   givenJobId,
@@ -7,7 +13,12 @@ import {
   isSameList,
   newApplication,
 } from "./application.ts";
-import { invisibleJobs, throughSavepoints } from "./application_rules.ts";
+import {
+  howItEnded,
+  invisibleJobs,
+  throughSavepoints,
+  waysToContinue,
+} from "./application_rules.ts";
 import { refusal } from "./errors.ts";
 import type { ApplicationHosts } from "./job/hosts.ts";
 import type { ApplicationStore } from "./job/store.ts";
@@ -24,46 +35,111 @@ export interface ModeOptions {
   print: (line: string) => void;
 }
 
+type RecordOptions = Pick<ModeOptions, "store" | "stopDaemons" | "print">;
+
+const ANOTHER_CLUSTER =
+  "Another cluster is running. End its jobs with bin/flink stop or cancel, and run masterd stop-cluster";
+const START_AGAIN =
+  "It has no job yet, so start it with the new ones: masterd start-cluster --application -- ARGUMENTS";
+
 /**
  * Decides what the daemons run after a start, and records it: the application with these arguments, or without any, the
- * unfinished application or else a session cluster.
+ * recorded application or else a session cluster.
  */
 export async function chooseMode(
   given: readonly string[] | undefined,
   options: ModeOptions,
 ): Promise<void> {
-  const { store, hosts, snapshot, print } = options;
+  const { store, hosts, snapshot } = options;
   const previous = await store.read();
   await requireOwnJobs(previous, store);
   if (previous === undefined && given === undefined) return;
   await store.requireUnlocked();
-  // After a shutdown through the REST API, a standby can submit the job again before it is stopped.
-  // An ID that the operator has chosen may belong to a later job by now.
-  const isLeftover = ({ id }: StoredJob) =>
-    hasEnded(previous) && id === previous!.id && id !== givenJobId(given ?? []);
-  const jobs = (await store.jobs()).filter((job) => !isLeftover(job));
-  if (isResumed(given, { previous, snapshot, jobIds: jobs.map(({ id }) => id) })) {
-    await hosts.requireJars(previous!.program);
-    return print(`Continuing the application with job ${previous!.jobId}.`);
+  if (given === undefined) return await continueApplication(previous!, options);
+  const jobIds = (await store.jobs()).map(({ id }) => id)
+    .filter((id) => !isLeftover(id, previous) || id === givenJobId(given));
+  if (isResumed(given, { previous, snapshot, jobIds })) {
+    return await continueApplication(previous!, options);
   }
-  if (previous?.upgrade && given === undefined) {
+  await options.checkMasters();
+  const program = await hosts.program(given);
+  if (previous) await replaceApplication(previous, newApplication(program), options);
+  else await store.replace(undefined, newApplication(program));
+  await hosts.keepCopies(program, previous?.program);
+}
+
+/** Removes the record of an application that has ended or never had a job. The next start is a session cluster. */
+export async function dismissApplication(
+  application: Application,
+  options: RecordOptions & Pick<ModeOptions, "snapshot">,
+): Promise<void> {
+  const { store, snapshot } = options;
+  await store.requireUnlocked();
+  if (hasEnded(application)) {
+    if (hasForeignLeader(snapshot)) throw refusal(ANOTHER_CLUSTER);
+  } else if (hasJobManagers(snapshot) || (await allJobs(store)).length > 0) {
     throw refusal(
-      "An upgrade is unfinished. Continue it with masterd job upgrade, or give it up with masterd job resume",
+      "The application has not ended. End its job with bin/flink stop or cancel while the cluster runs; if it has no job, run masterd stop-cluster",
     );
   }
-  if (given) await options.checkMasters();
-  const program = given && await hosts.program(given);
-  // A JobManager of the previous application would delete the nodes of the next cluster when it exits.
-  if (previous) await options.stopDaemons();
-  if ([...await store.jobs(), ...await store.jobs("other")].some(isLeftover)) {
-    print(`Removing what is left of the ended job ${previous!.jobId}.`);
-    await store.forgetJob(previous!);
+  await replaceApplication(application, undefined, options);
+}
+
+async function continueApplication(
+  application: Application,
+  { store, hosts, snapshot, print }: ModeOptions,
+): Promise<void> {
+  const { end, upgrade, jobId, origin, program } = application;
+  if (hasEnded(application)) {
+    // Not a refusal(): ZooKeeper may have been started, or units installed.
+    throw new OperationError(
+      upgrade
+        ? "Flink was not started, because an upgrade is unfinished. Continue it with masterd job upgrade, or give it up with masterd job resume."
+        : `Flink was not started, because the job of its application ${
+          end ? `${howItEnded(end)} at ${end.time}` : "has ended"
+        }. ${waysToContinue(jobId).replaceAll("`", "")}.`,
+    );
   }
-  await store.replace(previous, program && newApplication(program));
-  const left = previous?.end?.restorePoint?.path ?? previous?.origin;
-  if (left) print(`The last application has left its state in ${shortText(left)}.`);
-  if (program) await hosts.keepCopies(program);
-  else print("The last application has no job to resume, so this is a session cluster now.");
+  const isSubmitted = hasJobManagers(snapshot) || (await store.jobs()).length > 0;
+  await hosts.requireJars(program, isSubmitted || origin ? undefined : START_AGAIN);
+  if (!isSubmitted) await store.recordSettings(application);
+  print(`Continuing the application with job ${jobId}.`);
+}
+
+async function replaceApplication(
+  previous: Application,
+  next: Application | undefined,
+  { store, stopDaemons, print }: RecordOptions,
+): Promise<void> {
+  // A JobManager of the previous application would delete the nodes of the next cluster when it exits.
+  await stopDaemons();
+  if ((await allJobs(store)).some(({ id }) => isLeftover(id, previous) && id !== next?.jobId)) {
+    print(`Removing what is left of the ended job ${previous.jobId}.`);
+    await store.forgetJob(previous);
+  }
+  await store.replace(previous, next);
+  const left = previous.end?.restorePoint?.path ?? previous.upgrade?.savepoint ?? previous.origin;
+  if (left) print(`The last application has left its state in ${shortText(left, 4096)}.`);
+}
+
+/**
+ * After a shutdown through the REST API, a standby can submit the job again before it is stopped. An ID that the
+ * operator has chosen does not count, because it may belong to a later job by now.
+ */
+function isLeftover(jobId: string, previous: Application | undefined): boolean {
+  return hasEnded(previous) && jobId === previous!.id;
+}
+
+async function allJobs(store: ApplicationStore): Promise<StoredJob[]> {
+  return [...await store.jobs(), ...await store.jobs("other")];
+}
+
+function hasJobManagers({ candidates, jobManagers }: ModeOptions["snapshot"]): boolean {
+  return candidates > 0 || jobManagers.some(({ supervisor }) => supervisor);
+}
+
+function hasForeignLeader({ jobManagers }: ModeOptions["snapshot"]): boolean {
+  return jobManagers.some(({ role, supervisor }) => role === "leader" && !supervisor);
 }
 
 /** Refuses if the installed Flink would start without the jobs of another major version. */
@@ -71,30 +147,24 @@ export async function requireOwnJobs(
   previous: Application | undefined,
   store: ApplicationStore,
 ): Promise<void> {
-  const jobs = (await store.jobs("other")).filter(({ id }) =>
-    !hasEnded(previous) || id !== previous!.id
-  );
+  const jobs = (await store.jobs("other")).filter(({ id }) => !isLeftover(id, previous));
   if (jobs.length > 0) throw refusal(`${invisibleJobs(jobs)}. ${throughSavepoints(jobs)}`);
 }
 
 /** Whether the previous application continues. Throws if the start would not run what the operator asks for. */
 function isResumed(
-  given: readonly string[] | undefined,
-  { previous, snapshot: { candidates, jobManagers }, jobIds }: {
+  given: readonly string[],
+  { previous, snapshot, jobIds }: {
     previous?: Application;
     snapshot: Pick<FlinkSnapshot, "candidates" | "jobManagers">;
     jobIds: readonly string[];
   },
 ): boolean {
-  const isRunning = hasEnded(previous)
-    ? jobManagers.some(({ role, supervisor }) => role === "leader" && !supervisor)
-    : candidates > 0 || jobManagers.some(({ supervisor }) => supervisor);
-  const isUnfinished = previous !== undefined && !hasEnded(previous) &&
-    (isRunning || jobIds.length > 0 || given === undefined && previous.origin !== undefined);
-  if (isUnfinished) {
+  const isRunning = hasEnded(previous) ? hasForeignLeader(snapshot) : hasJobManagers(snapshot);
+  if (previous !== undefined && !hasEnded(previous) && (isRunning || jobIds.length > 0)) {
     const recorded = previous.program?.arguments ?? [];
     const accepted = [recorded, ["--job-id", previous.jobId, ...recorded]];
-    if (given === undefined || accepted.some((list) => isSameList(given, list))) return true;
+    if (accepted.some((list) => isSameList(given, list))) return true;
     throw refusal(
       isRunning
         ? "An application with other arguments is running. Change them with masterd job upgrade -- ARGUMENTS; if it has no job yet, run masterd stop-cluster"
@@ -102,12 +172,8 @@ function isResumed(
           "Change them with masterd job upgrade -- ARGUMENTS",
     );
   }
-  if (isRunning) {
-    throw refusal(
-      "Another cluster is running. End its jobs with bin/flink stop or cancel, and run masterd stop-cluster",
-    );
-  }
-  const others = given ? jobIds.filter((id) => id !== givenJobId(given)) : [];
+  if (isRunning) throw refusal(ANOTHER_CLUSTER);
+  const others = jobIds.filter((id) => id !== givenJobId(given));
   if (others.length === 0) return false;
   throw refusal(
     `Flink would resume the unfinished job ${

@@ -1,7 +1,12 @@
 import { applyRules, type Diagnosis } from "../diagnosis/rules/diagnosis.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { ZOOKEEPER_RULES } from "../diagnosis/rules/zookeeper_rules.ts";
-import { APPLICATION_ENDED, APPLICATION_WITHOUT_JOB, CHANGE_RULES } from "./application_rules.ts";
+import {
+  APPLICATION_WITHOUT_JOB,
+  CHANGE_RULES,
+  howToStart,
+  ruleAfterEnd,
+} from "./application_rules.ts";
 import { DAEMON_RULES } from "./daemon_rules.ts";
 import { JOB_RULES } from "./job_rules.ts";
 import { isActive } from "./rest_api.ts";
@@ -25,7 +30,7 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
       election.kind === "seen" && candidates === 0 &&
         jobManagers.every(({ failure, supervisor }) => failure && !supervisor) || undefined,
     sentence: () => "No JobManager is running",
-    advice: () => "Run `masterd start-cluster`",
+    advice: (_, snapshot) => howToStart(snapshot),
     explains: ["no-leader", "jobmanagers-unreachable"],
   }),
   rule({
@@ -141,7 +146,8 @@ export function diagnoseFlink(
   { without }: { without?: string } = {},
 ): Diagnosis {
   const rules = FLINK_RULES.filter(({ name }) => name !== without);
-  return applyRules(snapshot, snapshot.application?.end ? [APPLICATION_ENDED] : rules);
+  const only = ruleAfterEnd(snapshot);
+  return applyRules(snapshot, only ? [only] : rules);
 }
 
 /** Whether only an operator can remove the obstacles. */

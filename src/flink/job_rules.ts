@@ -1,7 +1,7 @@
 import { duration, listed } from "../base/text/phrases.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { openFailures } from "./failed_jobs.ts";
-import { hasWaitingTasks, isActive, MANY_FAILURES } from "./rest_api.ts";
+import { isActive, isProcessing, keepsRestarting, lacksTasks, MANY_FAILURES } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 
 /** Jobs recover within this time after an interruption. */
@@ -55,25 +55,15 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
     severity: "warning",
     // A rolling restart can cause it.
     isTolerated: true,
-    when: ({ jobs = [] }) =>
-      some(jobs.filter((job) => isActive(job) && (job.recentFailures ?? 0) >= MANY_FAILURES)),
-    sentence: (jobs) =>
-      `No checkpoint between repeated restarts of job ${
-        described(jobs, ({ exception }) => exception)
-      }`,
+    when: ({ jobs = [] }) => some(jobs.filter(keepsRestarting)),
+    sentence: (jobs) => `Repeated restarts of job ${described(jobs, ({ exception }) => exception)}`,
     advice: (_, { leader }) => `Read its exceptions at ${leader?.address}`,
   }),
   rule({
     name: "jobs-not-running",
-    severity: "warning",
-    when: ({ jobs = [] }) =>
-      some(
-        jobs.filter((job) =>
-          isActive(job) &&
-          (job.state !== "RUNNING" || job.tasks.running === 0 ||
-            job.isStreaming && hasWaitingTasks(job))
-        ),
-      ),
+    severity: "critical",
+    when: ({ jobs = [] }) => some(jobs.filter(lacksTasks)),
+    onlyWarns: (_, { application, jobs }) => application === undefined || jobs!.some(isProcessing),
     sentence: (jobs) =>
       `No progress in job ${
         described(jobs, ({ state, tasks }) =>

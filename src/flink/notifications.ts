@@ -1,5 +1,4 @@
 /** masterd.notify for Flink: the supervisors of the JobManagers take the part of the masters. */
-import type { ServiceStatus } from "../api/cluster_document.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
@@ -9,10 +8,10 @@ import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { isSameName } from "../diagnosis/text.ts";
 import { flinkNotifyPath } from "../election/layout.ts";
 import { type ClusterView, Notifier } from "../master/notify/notifier.ts";
-import { APPLICATION_ENDED } from "./application_rules.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
 import { openFailures } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
+import { judgeFlinkService } from "./service.ts";
 import { FlinkCollector, type FlinkSnapshot, isReady } from "./snapshot.ts";
 import type { SupervisorReport } from "./supervisor_report.ts";
 
@@ -38,6 +37,11 @@ export async function notifyDuring(
   const { configuration } = flink;
   const { name } = report.value;
   let seen: ReturnType<typeof observeFlink> | undefined;
+  let hasSeenEnd = false;
+  const observe = (snapshot: FlinkSnapshot): void => {
+    seen = observeFlink(snapshot, name);
+    hasSeenEnd = snapshot.application?.end !== undefined;
+  };
   const notifier: Notifier = new Notifier({ configuration: () => configuration, logger }, {
     source: { clusterId: configuration.highAvailability.clusterId, reportedBy: name },
     sessions: services.zookeeper,
@@ -48,7 +52,7 @@ export async function notifyDuring(
       const cluster = new FlinkCollector(flink, { services, signal });
       while (true) {
         await delay(INTERVAL_MS, { signal });
-        seen = observeFlink(await cluster.collect(), name);
+        observe(await cluster.collect());
         onChange();
         const notifyProblem = notifier.problem;
         if (notifyProblem !== report.value.notifyProblem) {
@@ -61,9 +65,10 @@ export async function notifyDuring(
     async (signal) => {
       await supervise(signal);
       const limit = { timeoutMs: LAST_EVENT_MS, intervalMs: 500, signal };
+      // An upgrade stops this supervisor meanwhile. If it is interrupted before, that must still be announced.
       await poll(
         () => Promise.resolve(seen?.problems ?? []),
-        (problems) => problems.includes(APPLICATION_ENDED.name) && notifier.hasDelivered(problems),
+        (problems) => hasSeenEnd && notifier.hasDelivered(problems),
         limit,
       );
     },
@@ -74,7 +79,7 @@ export async function notifyDuring(
           diagnoseFlink(now).obstacles.length === 0,
         { timeoutMs: START_MS, intervalMs: INTERVAL_MS },
       );
-      seen = observeFlink(first, name);
+      observe(first);
       await notifier.run(signal);
     },
   ], signal);
@@ -106,10 +111,7 @@ function observeFlink(
         leader: { sessionId: leader.leaderSessionId, name: published.name, epoch: null },
       }
       : { kind: snapshot.election.kind === "seen" && !application?.end ? "none" : "unknown" },
-    service: serviceOf(
-      snapshot,
-      findings.some(({ name }) => /^jobs-(?:failed|restarting|not-running)$/.test(name)),
-    ),
+    service: judgeFlinkService(snapshot),
     findings,
     problems: [
       ...findings.filter(({ severity }) => severity !== "ok").map(({ name }) => name),
@@ -117,25 +119,4 @@ function observeFlink(
     ]
       .map((text) => shortText(text)),
   };
-}
-
-function serviceOf(
-  { election, leader, jobManagers, jobs }: FlinkSnapshot,
-  lacksJobs: boolean,
-): ServiceStatus {
-  const master = jobManagers.find(({ role }) => role === "leader")?.name;
-  if (master && leader && jobs) {
-    const state = lacksJobs ? "degraded" : "up";
-    return {
-      state,
-      master,
-      addresses: [leader.address],
-      since: null,
-      sentence: `Flink is ${state} on ${master}`,
-    };
-  }
-  const nowhere = { master: null, addresses: [], since: null };
-  return election.kind === "seen" && leader === undefined
-    ? { ...nowhere, state: "down", sentence: "Flink is down" }
-    : { ...nowhere, state: "unknown", sentence: "The state of Flink is unknown" };
 }

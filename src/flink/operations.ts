@@ -13,6 +13,7 @@ import { diagnoseFlink } from "./diagnosis.ts";
 import type { FlinkKind } from "./distribution.ts";
 import { incomplete, refusal } from "./errors.ts";
 import { flinkCommand, masterdForFlink, provideMasterd, unitOperation } from "./host_control.ts";
+import { ignoredChanges } from "./job/fixed_settings.ts";
 import { ApplicationHosts } from "./job/hosts.ts";
 import type { FlinkVerb } from "./local_control.ts";
 import { Recovery, type RecoveryOptions, takesPart } from "./recovery.ts";
@@ -137,6 +138,8 @@ export class FlinkOperations {
     const { cluster, daemons, output } = this.#options;
     const before = await this.#requireSafe();
     const usable = await this.restartable(before);
+    const ignored = ignoredChanges(await cluster.application(), cluster.flink);
+    if (ignored) output.printError(`masterd: warning: ${ignored}`);
     const isLeader = (daemon: FlinkDaemon) => daemonName(daemon) === leaderOf(before)?.name;
     const jobManagers = ofKind("jobmanager", usable);
     for (const daemon of jobManagers.filter((daemon) => !isLeader(daemon))) {
@@ -286,11 +289,11 @@ export class FlinkOperations {
     const { cluster, isForced } = this.#options;
     const snapshot = await cluster.collect();
     const jobs = this.#recovery.expectJobsOf(snapshot);
-    const [obstacle] = diagnoseFlink(snapshot).obstacles;
+    const { findings: [verdict], obstacles: [obstacle] } = diagnoseFlink(snapshot);
     if (snapshot.election.kind !== "seen") {
       throw new OperationError(`${obstacle?.sentence}.`, { exitCode: EXIT_UNREACHABLE });
     }
-    if (snapshot.application?.end) throw refusal(obstacle!.sentence);
+    if (snapshot.application?.end) throw refusal(verdict!.sentence);
     const { application, jobsOfOtherVersion: others = [] } = snapshot;
     if (others.length > 0) throw refusal(`${invisibleJobs(others)}. ${throughSavepoints(others)}`);
     if (application?.upgrade) {

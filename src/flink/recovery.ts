@@ -2,7 +2,7 @@ import type { Output } from "../hosts/host_calls.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
 import { incomplete } from "./errors.ts";
-import { type FlinkJob, isActive } from "./rest_api.ts";
+import { type FlinkJob, isActive, isProcessing } from "./rest_api.ts";
 import type { FlinkCollector, FlinkSnapshot, JobManagerSnapshot } from "./snapshot.ts";
 
 export interface RecoveryOptions {
@@ -25,7 +25,7 @@ export class Recovery {
 
   /** Returns the jobs that run now. They must run again after each step. */
   expectJobsOf({ jobs = [] }: FlinkSnapshot): readonly FlinkJob[] {
-    this.#jobs = jobs.filter(({ state, tasks }) => state === "RUNNING" && tasks.running > 0);
+    this.#jobs = jobs.filter(isProcessing);
     return this.#jobs;
   }
 

@@ -46,10 +46,17 @@ export interface JobHealth {
   staleMs?: number;
   /** Its failures in the last minutes that no checkpoint has followed, up to `MANY_FAILURES`. */
   recentFailures?: number;
-  /** The root cause of its last failure, unless it has made a checkpoint since. */
+  /** The usual time between its failures, if they keep recurring, with or without checkpoints in between. */
+  failsEveryMs?: number;
+  /** The root cause of its last failure, unless it has recovered from that and made a checkpoint. */
   exception?: string;
   /** The path of its last checkpoint; after a failure, only if Flink has retained it. */
   checkpoint?: string;
+}
+
+interface Failure {
+  atMs: number;
+  stacktrace: string;
 }
 
 export interface SavepointResult {
@@ -63,6 +70,11 @@ export const MANY_FAILURES = 3;
 /** Checkpoints are stale after this many intervals and durations, plus the slack. */
 const STALE = { cycles: 3, slackMs: 30_000 };
 const RECENT_MS = 300_000;
+/**
+ * Failures within `incidentMs` count as one, because the loss of one TaskManager can cause several. Those before
+ * `windowMs` do not count. A job has recovered after twice its usual time between failures, and at least `calmMs`.
+ */
+const RECURRENCE = { incidentMs: 5000, windowMs: 1_800_000, calmMs: 60_000, entries: 16 };
 const TIMEOUT_MS = 5000;
 const MAX_TRIGGERS = 20;
 const MAX_BYTES = 32 * 1024 * 1024;
@@ -71,6 +83,21 @@ const NOT_FLINK = "the answer is not that of Flink's REST API";
 /** Whether a job has not ended for good. */
 export function isActive({ state }: FlinkJob): boolean {
   return !["FINISHED", "CANCELED", "FAILED"].includes(state);
+}
+
+/** Flink also calls a job `RUNNING` while all of its tasks wait for slots or restore their state. */
+export function isProcessing({ state, tasks }: FlinkJob): boolean {
+  return state === "RUNNING" && tasks.running > 0;
+}
+
+/** Whether tasks that should run do not. */
+export function lacksTasks(job: FlinkJob): boolean {
+  return isActive(job) && (!isProcessing(job) || job.isStreaming === true && hasWaitingTasks(job));
+}
+
+export function keepsRestarting(job: FlinkJob): boolean {
+  return isActive(job) &&
+    ((job.recentFailures ?? 0) >= MANY_FAILURES || job.failsEveryMs !== undefined);
 }
 
 export function hasWaitingTasks({ tasks: { running, finished, total } }: FlinkJob): boolean {
@@ -138,9 +165,9 @@ export class RestApi {
     const get = (path: string) =>
       this.#get(`jobs/${encodeURIComponent(id)}/${path}`, { isOptional: true });
     const none: JsonObject = {};
-    const [{ history = [], latest }, { exceptionHistory }, { plan }] = await Promise.all([
+    const [{ history = [], latest }, allFailures, { plan }] = await Promise.all([
       get("checkpoints"),
-      get(`exceptions?maxExceptions=${MANY_FAILURES}`),
+      this.#failures(job),
       state === "RUNNING" && hasWaitingTasks(job) ? get("plan") : none,
     ]);
     // Both lists start with the newest entry.
@@ -150,9 +177,10 @@ export class RestApi {
     const completed = checkpoints.findIndex(({ status }) => status !== "FAILED");
     const failed = completed < 0 ? checkpoints : checkpoints.slice(0, completed);
     const checkpointMs = v.parse(Count, fields(fields(latest).completed).trigger_timestamp);
-    const failures = listOf(fields(exceptionHistory).entries ?? [])
-      .map(({ timestamp, stacktrace }) => ({ atMs: v.parse(Count, timestamp), stacktrace }))
+    const failures = allFailures.slice(0, MANY_FAILURES)
       .filter(({ atMs }) => state === "FAILED" || atMs > checkpointMs);
+    const failsEveryMs = recurrenceMs(allFailures, startMs + durationMs);
+    const [last] = failsEveryMs ? allFailures : failures;
     return {
       isStreaming: fields(plan).type === "STREAMING" || undefined,
       failedCheckpoints: failed.length,
@@ -160,7 +188,8 @@ export class RestApi {
       checkpointFailure: failed[0] && v.parse(Text, failed[0].failure_message),
       // All these times are from the clock of the leader.
       recentFailures: failures.filter(({ atMs }) => atMs > startMs + durationMs - RECENT_MS).length,
-      exception: failures[0] && rootCause(String(failures[0].stacktrace)),
+      failsEveryMs,
+      exception: last && rootCause(last.stacktrace),
       checkpoint: await this.#checkpointPath(job, fields(latest)),
     };
   }
@@ -235,6 +264,23 @@ export class RestApi {
     return Boolean(fields((await this.#get(path, { isOptional: true })).latest).completed);
   }
 
+  /** Newest first. An entry has the stack traces of all failed tasks, so more are requested only if they matter. */
+  async #failures({ id, startMs, durationMs }: FlinkJob): Promise<Failure[]> {
+    const read = async (count: number): Promise<Failure[]> => {
+      const { exceptionHistory } = await this.#get(
+        `jobs/${encodeURIComponent(id)}/exceptions?maxExceptions=${count}`,
+        { isOptional: true },
+      );
+      return listOf(fields(exceptionHistory).entries ?? []).map(({ timestamp, stacktrace }) => (
+        { atMs: v.parse(Count, timestamp), stacktrace: String(stacktrace) }
+      ));
+    };
+    const newest = await read(MANY_FAILURES);
+    const recent = newest.filter(({ atMs }) => atMs > startMs + durationMs - RECURRENCE.windowMs);
+    if (recent.length < MANY_FAILURES) return newest;
+    return await read(RECURRENCE.entries).catch(() => newest);
+  }
+
   async #staleMs(
     { id, state, startMs, durationMs }: FlinkJob,
     latest: JsonObject,
@@ -287,6 +333,18 @@ export class RestApi {
     if (status === (post ? 202 : 200) || isOptional && status === 404) return fields(body);
     throw new Error(`/${path} returns HTTP status ${status}`);
   }
+}
+
+/** The mean time between the last incidents of a job; undefined if there are few, or it has recovered from them. */
+function recurrenceMs(failures: readonly Failure[], nowMs: number): number | undefined {
+  const { incidentMs, windowMs, calmMs } = RECURRENCE;
+  const incidents: number[] = [];
+  for (const { atMs } of failures.filter(({ atMs }) => atMs > nowMs - windowMs)) {
+    if (atMs <= (incidents.at(-1) ?? Infinity) - incidentMs) incidents.push(atMs);
+  }
+  if (incidents.length < MANY_FAILURES) return undefined;
+  const meanMs = Math.round((incidents[0]! - incidents.at(-1)!) / (incidents.length - 1));
+  return nowMs - incidents[0]! < Math.max(calmMs, 2 * meanMs) ? meanMs : undefined;
 }
 
 function listOf(value: unknown): JsonObject[] {

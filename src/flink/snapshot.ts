@@ -16,7 +16,13 @@ import { openZooKeeperServices } from "../coordination/zookeeper.ts";
 import { TlsError } from "../net/tls/errors.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
-import { type Application, type Jars, readApplication, type Upgrade } from "./application.ts";
+import {
+  type Application,
+  hasEnded,
+  type Jars,
+  readApplication,
+  type Upgrade,
+} from "./application.ts";
 import { type FailedJob, readFailedJobs } from "./failed_jobs.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { jobParents, type StoredJob, storedJobs } from "./job/stored_jobs.ts";
@@ -53,7 +59,12 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   /** Why the checkpoints and exceptions of a job are not known. */
   healthFailure?: string;
   /** Absent in a session cluster. The arguments are left out, because they may contain secrets. */
-  application?: Pick<Application, "jobId" | "end"> & { jars?: Jars; upgrade?: Upgrade["step"] };
+  application?: Pick<Application, "jobId" | "end"> & {
+    /** Also true if no supervisor has lived to record the `end`. */
+    hasEnded?: boolean;
+    jars?: Jars;
+    upgrade?: Upgrade["step"];
+  };
   /** Stored where the installed Flink does not look. */
   jobsOfOtherVersion?: readonly StoredJob[];
 }
@@ -371,6 +382,7 @@ async function readElection(
     {
       jobId: record.application.jobId,
       end: record.application.end,
+      hasEnded: hasEnded(record.application),
       jars: record.application.program?.jars,
       upgrade: record.application.upgrade?.step,
     };

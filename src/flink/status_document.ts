@@ -1,15 +1,18 @@
 import type { Finding } from "../diagnosis/rules/finding.ts";
 import { openFailures } from "./failed_jobs.ts";
+import { judgeFlinkService } from "./service.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 
 /** What `status --json`, `doctor --json` and the status port show. */
 export function statusDocument(
-  { clusterId, leader, jobManagers, taskManagers, jobs, failedJobs, application }: FlinkSnapshot,
+  snapshot: FlinkSnapshot,
   findings: readonly Finding[],
 ) {
+  const { clusterId, leader, jobManagers, taskManagers, jobs, failedJobs, application } = snapshot;
   return {
     isWell: isWell(findings),
     clusterId,
+    service: judgeFlinkService(snapshot),
     verdict: findings[0],
     findings,
     leader: leader ?? null,

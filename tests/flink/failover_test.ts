@@ -16,7 +16,10 @@ Deno.test("commands say why they cannot act on a Flink", async () => {
   await Deno.remove(`${flink.home}/bin/java`);
   assert.match(await flink.masterd("start-cluster", 78), /Flink needs Java/);
   await server.kill();
-  assert.match(await flink.masterd("doctor", 69), /^critical: ZooKeeper has no quorum[^\n]*\n/);
+  assert.match(
+    await flink.masterd("doctor", 69),
+    /^The state of the service is unknown.*\ncritical: ZooKeeper has no quorum/,
+  );
   // Without its programs, the directory configures masterd, which does not support this storage.
   await Deno.remove(`${flink.home}/lib`, { recursive: true });
   assert.match(await flink.masterd("status", 78), /storageDir/);

@@ -110,7 +110,10 @@ Deno.test("an application", async (test) => {
     assert.match(await flink.masterd(`${start} other`, 1), /other arguments is running/);
     await flink.masterd("stop-cluster");
     assert.match(await flink.masterd(`${start} other`, 1), /would resume the unfinished job/);
-    assert.match(await flink.masterd("start-cluster"), /Continuing the application/);
+    assert.match(await flink.masterd(`job dismiss ${jobIds()[0]}`, 1), /has not ended/);
+    const text = await flink.masterd("start-cluster -D parallelism.default=2");
+    assert.match(text, /Continuing the application/);
+    assert.match(text, /no effect on it: parallelism.default \(from unset to 2\).* job upgrade/);
     await until(flink.events, ({ length }) => length >= 3);
     assert.deepEqual(
       new Set(flink.events()),
@@ -133,7 +136,7 @@ Deno.test("an application", async (test) => {
     await until(flink.processes, ({ length }) => length === 0);
     assert.match(
       await flink.masterd("doctor", 1),
-      /^critical: The cluster has ended, because its job failed/,
+      /^The service has been down since .*\ncritical: The cluster has ended, because its job failed/,
     );
     assert.match(await flink.masterd("rolling-restart --force", 1), /has ended/);
     assert.match(await flink.masterd("job resume", 1), /Found no savepoint or retained checkpoint/);
@@ -148,12 +151,14 @@ Deno.test("an application", async (test) => {
     await until(jobIds, ({ length }) => length === 2);
     await until(() => unit.text, (text) => text.includes("command started"));
   });
-  await test.step("after its end, start-cluster starts a session cluster", async () => {
+  await test.step("gives way to a session cluster only when it is dismissed", async () => {
     await flink.status();
     await exitLeader(0);
     await until(flink.processes, ({ length }) => length === 0);
-    assert.match(await flink.masterd("doctor", 1), /^warning: .* its job came to an end/);
-    assert.match(await flink.masterd("start-cluster"), /session cluster now/);
+    const [dismiss] = /job dismiss \w+/.exec(await flink.masterd("start-cluster", 1))!;
+    assert.match(await flink.masterd("doctor", 1), /^critical: .* its job came to an end/m);
+    await flink.masterd(dismiss);
+    await flink.masterd("start-cluster");
     await until(flink.events, (events) => events.at(-1) === "session");
   });
 });

@@ -5,6 +5,7 @@ import { connect } from "zookeeper";
 import { readFailedJobs } from "../../src/flink/failed_jobs.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { readReports } from "../../src/flink/supervisor_report.ts";
+import { shortOrFull } from "../support/full_run.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
@@ -33,6 +34,7 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
       kind === "taskmanager"
     );
   const notified = (event: RegExp) => until(() => read("notified"), (text) => event.test(text));
+  await flink.keepState();
   await flink.write("notified");
   await flink.write("conf/workers", "localhost");
   await flink.write("bin/notify", "#!/bin/sh", `cat >>'${flink.home}/notified'`);
@@ -57,7 +59,7 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
   await test.step("a failed job is announced, and outlasts its leader until it is dismissed", async () => {
     const leader = (await status()).jobManagers.find(({ role }) => role === "leader")!;
     await flink.write(`failed-${leader.port}`);
-    await notified(/"event":"verdict".*Flink is degraded.*given up job broken/);
+    await notified(/"event":"verdict".*The service is degraded.*given up job broken/);
     await until(
       () => readFailedJobs(zk, NAMESPACE, { signal: testTimeout() }),
       ({ length }) => length > 0,
@@ -86,5 +88,31 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
       () => readReports(zk, NAMESPACE, { signal: testTimeout() }),
       ({ length }) => length === 0,
     );
+  });
+  await test.step("start-cluster keeps the failed application for job resume", async () => {
+    assert.match(await flink.masterd("start-cluster", 1), /failed for good.*masterd job resume/);
+    await flink.write("notified");
+    assert.match(await flink.masterd("job resume"), /from \S.*\/chk-1/);
+  });
+  if (shortOrFull(true, false)) return;
+  await test.step("a slow upgrade that goes well sends no warning", async () => {
+    await notified(/"severity":"ok"/);
+    await flink.write("notified");
+    await flink.write("slow-savepoint");
+    await Promise.all([
+      flink.masterd("job upgrade"),
+      notified(/service is down/).then(() => remove("slow-savepoint")),
+    ]);
+    await notified(/"severity":"ok"/);
+    assert.doesNotMatch(read("notified"), /"severity":"(warning|critical)"|has ended/);
+  });
+  await test.step("an upgrade that leaves the job stopped is critical", async () => {
+    await flink.write("slow-savepoint");
+    await flink.masterd("job upgrade --timeout 3", 75);
+    await notified(/"severity":"critical".*service is down/);
+    assert.match(await flink.masterd("doctor", 1), /^The service is down.*\ncritical: /);
+    await flink.write("exit.new", "0");
+    await Deno.rename(`${flink.home}/exit.new`, `${flink.home}/exit`);
+    await notified(/"severity":"critical".*"finding":"job-upgrade-unfinished"/);
   });
 });

@@ -68,7 +68,7 @@ Deno.test("masterd runs an application on three hosts", async (test) => {
     const { jobs } = await cluster.settled();
     // The client may not get the answer of a JobManager that exits.
     await ends(
-      /^warning: .* was cancelled at/,
+      /^The service has been down .*\ncritical: .* was cancelled at/,
       () => cluster.run(`timeout 60 bin/flink cancel ${jobs![0]!.id} || true`),
     );
   });
@@ -94,29 +94,37 @@ Deno.test("masterd runs an application on three hosts", async (test) => {
     assert.equal(allPids().filter((pid) => !before.includes(pid)).length, 3);
   });
   await test.step("a finished job ends the cluster", async () => {
-    await ends(/^warning: .* its job finished at/, () => Deno.writeTextFile(`${file}.finish`, ""));
+    await ends(
+      /^The service has ended.*\nwarning: .* its job finished at/,
+      () => Deno.writeTextFile(`${file}.finish`, ""),
+    );
   });
   await test.step("a job that has failed for good does not run again, even if no supervisor has seen its end", async () => {
     await start();
-    await ends(/^critical: .* its job failed for good at/, async () => {
-      const frozen = supervisors();
-      for (const pid of frozen) Deno.kill(pid, "SIGSTOP");
-      await Deno.writeTextFile(`${file}.fail`, "");
-      await until(() => cluster.pids("jobmanager").length, (count) => count < 2, LIMITS);
-      for (const pid of frozen) Deno.kill(pid, "SIGKILL");
-      await until(allPids, ({ length }) => length === 0, LIMITS);
-      await Deno.remove(`${file}.fail`);
-      assert.doesNotMatch(await cluster.masterd("doctor", { code: 1 }), /has ended/);
-      // What the units do after a reboot.
-      for (const kind of ["taskmanager", "jobmanager"]) {
-        await cluster.masterd(`flink-daemon start ${kind} --host host1 --instance 8081`);
-      }
-    });
+    await ends(
+      /^The service has been down .*\ncritical: .* its job failed for good at/,
+      async () => {
+        const frozen = supervisors();
+        for (const pid of frozen) Deno.kill(pid, "SIGSTOP");
+        await Deno.writeTextFile(`${file}.fail`, "");
+        await until(() => cluster.pids("jobmanager").length, (count) => count < 2, LIMITS);
+        for (const pid of frozen) Deno.kill(pid, "SIGKILL");
+        await until(allPids, ({ length }) => length === 0, LIMITS);
+        await Deno.remove(`${file}.fail`);
+        assert.doesNotMatch(await cluster.masterd("doctor", { code: 1 }), /has ended/);
+        // What the units do after a reboot.
+        for (const kind of ["taskmanager", "jobmanager"]) {
+          await cluster.masterd(`flink-daemon start ${kind} --host host1 --instance 8081`);
+        }
+      },
+    );
   });
   await test.step("a shutdown through the REST API ends the cluster, and no job is left for the next one", async () => {
     const { leader } = await start();
     await cluster.run(`curl -sf -X DELETE ${leader!.address}/cluster`);
     await until(supervisors, ({ length }) => length === 0, LIMITS);
-    assert.match(await cluster.masterd("start-cluster"), /session cluster now[^]* 0 running jobs/);
+    const refusal = await cluster.masterd("start-cluster", { code: 1 });
+    await cluster.masterd(/job dismiss \w+/.exec(refusal)![0]);
+    assert.match(await cluster.masterd("start-cluster"), /service is up .* 0 running jobs/);
   });
 });

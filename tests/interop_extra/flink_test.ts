@@ -23,7 +23,7 @@ Deno.test(`masterd operates an unchanged Flink on ${hosts} host(s)`, async (test
     );
     assert.match(
       await cluster.masterd("doctor"),
-      /^ok: .* 1 standby, 1 TaskManager and 1 running job/,
+      /^The service is up .*\nok: .* 1 standby, 1 TaskManager and 1 running job/,
     );
     assert.equal((await cluster.masterd("leader")).trim(), leader!.address);
     const logs = await cluster.masterd("logs");

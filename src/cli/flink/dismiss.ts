@@ -1,17 +1,18 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_OK } from "../../base/exit_codes.ts";
 import { failureText } from "../../diagnosis/text.ts";
+import { dismissApplication } from "../../flink/application_start.ts";
 import { incomplete, refusal } from "../../flink/errors.ts";
 import { currentFailures, type FailedJob, updateFailedJobs } from "../../flink/failed_jobs.ts";
-import { FlinkCollector } from "../../flink/snapshot.ts";
+import { ApplicationStore } from "../../flink/job/store.ts";
 import type { CommandContext } from "../command_context.ts";
 import { UsageError } from "../errors.ts";
-import { interruptible } from "../interruption.ts";
+import { operate } from "./operations.ts";
 import { requireZooKeeper } from "./zookeeper.ts";
 
 const TIMEOUT_MS = 10_000;
 
-/** Ends the finding of a failed job. */
+/** Ends the finding of a failed job, or of an application that has ended. */
 export function dismissJob(context: CommandContext): Promise<number> {
   const { options } = context;
   const flink = context.flink!;
@@ -20,12 +21,25 @@ export function dismissJob(context: CommandContext): Promise<number> {
     throw new UsageError("dismiss takes only the name or ID of one failed job");
   }
   const isWanted = ({ id, name }: FailedJob) => id === wanted || name === wanted;
-  return interruptible(context, async (signal) => {
+  return operate(context, async (operations, { cluster, signal }) => {
     await using zk = await requireZooKeeper(flink, signal);
-    await using cluster = new FlinkCollector(flink, { signal });
     const snapshot = await cluster.collect();
     const job = currentFailures(snapshot).find(isWanted);
-    if (job === undefined) throw refusal(`No failed job has the name or ID ${wanted}`);
+    const store = new ApplicationStore(zk, { flink, signal });
+    const application = await store.read();
+    if (application?.jobId === (job?.id ?? wanted)) {
+      const stopDaemons = () => operations.stop();
+      await dismissApplication(application, { store, snapshot, stopDaemons, print: context.print });
+      context.print(
+        "Dismissed the application. masterd start-cluster now starts a session cluster.",
+      );
+    } else if (job === undefined) {
+      throw refusal(
+        `No failed job has the name or ID ${wanted}` +
+          (application ? `. The job of the application has the ID ${application.jobId}` : ""),
+      );
+    }
+    if (job === undefined) return EXIT_OK;
     // The leader may still list the job, so its entry stays.
     const dismiss = (
       jobs: readonly FailedJob[],
@@ -44,5 +58,5 @@ export function dismissJob(context: CommandContext): Promise<number> {
       }`,
     );
     return EXIT_OK;
-  }, () => undefined);
+  }, { isQuiet: true });
 }

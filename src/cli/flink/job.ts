@@ -12,7 +12,7 @@ import type { CommandContext } from "../command_context.ts";
 import { UsageError } from "../errors.ts";
 import { dismissJob } from "./dismiss.ts";
 import { reviewSettings } from "./check_config.ts";
-import { checkedArguments, operate } from "./operations.ts";
+import { checkedArguments, operatePlanned } from "./operations.ts";
 import { requireZooKeeper, startQuorum } from "./zookeeper.ts";
 
 /** A command that was killed keeps its lock for this time. */
@@ -32,7 +32,7 @@ export async function job(context: CommandContext): Promise<number> {
   const { problems } = reviewSettings(flink);
   if (problems.length > 0) throw new ConfigError(problems);
   if (configuration.isManaged) await startQuorum(context);
-  return await operate(context, async (operations, access) => {
+  return await operatePlanned(context, async (operations, access) => {
     const { signal, output } = access;
     const zookeeper = { ...configuration.zookeeper, sessionTimeoutMs: SESSION_TIMEOUT_MS };
     await using zk = await requireZooKeeper({

@@ -9,6 +9,7 @@ import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { provideMasterd, unitOperation } from "../../flink/host_control.ts";
 import type { FlinkInstallation } from "../../flink/installation.ts";
 import { withArguments } from "../../flink/job/arguments.ts";
+import { ignoredChanges } from "../../flink/job/fixed_settings.ts";
 import { ApplicationStore } from "../../flink/job/store.ts";
 import { hostSettings, installLocalUnits } from "../../flink/local_control.ts";
 import { FlinkOperations, leaderOf } from "../../flink/operations.ts";
@@ -89,6 +90,8 @@ export async function startCluster(
     const mode = application ? "application" : "session";
     const effective = withArguments(flink, application?.arguments);
     retentionWarnings(effective, mode).forEach(warn);
+    const ignored = ignoredChanges(application, flink);
+    if (ignored) context.printError(`masterd: warning: ${ignored}`);
     context.print(
       `Starting Flink with ${counted(jobManagers.length, "JobManager")} and ${
         counted(workerHosts.length, "TaskManager")
@@ -249,7 +252,9 @@ export function switchover(context: CommandContext): Promise<number> {
 }
 
 /** Like `operate()`, for restarts about which notifications must not warn. */
-function operatePlanned(...[context, act, options]: Parameters<typeof operate>): Promise<number> {
+export function operatePlanned(
+  ...[context, act, options]: Parameters<typeof operate>
+): Promise<number> {
   const { configuration } = context.flink!;
   const path = flinkNotifyPath(configuration.zookeeper.namespace);
   return operate(context, async (operations, access) => {

@@ -7,6 +7,7 @@ import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { diagnoseFlink, needsOperator } from "../../flink/diagnosis.ts";
 import { warningsOf } from "../../flink/review.ts";
+import { judgeFlinkService } from "../../flink/service.ts";
 import { FlinkCollector, type FlinkSnapshot } from "../../flink/snapshot.ts";
 import { isWell, statusDocument } from "../../flink/status_document.ts";
 import type { SupervisorReport } from "../../flink/supervisor_report.ts";
@@ -17,6 +18,7 @@ import { bootNote, findingLines } from "../commands/doctor/report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
+import { paintService } from "../commands/status/report.ts";
 import { showWaiting, waitOf } from "../commands/status/waiting.ts";
 
 const WATCH_INTERVAL_MS = 1000;
@@ -54,7 +56,7 @@ export async function showStatus(
   if (options.flag("json")) context.print(toJson(snapshot, findings));
   else if (options.flag("roles")) context.print(roleLines(snapshot));
   else {
-    context.print(tables(snapshot, style));
+    context.print(`${serviceLine(snapshot, style)}\n\n${tables(snapshot, style)}`);
     if (isWell(findings)) context.print(`\n${findings[0]!.sentence}`);
     else if (isStart) context.printError(findingLines(findings, style).join("\n"));
     else for (const { sentence } of findings) context.printError(`masterd: ${sentence}`);
@@ -88,12 +90,14 @@ export function doctor(context: CommandContext): Promise<number> {
       ...diagnoseFlink(snapshot).findings,
       ...name ? [prospect(name, snapshot)] : [],
     ];
+    const style = styleFor(context);
     const withoutUnit = [...snapshot.jobManagers, ...snapshot.taskManagers]
       .filter(({ supervisor }) => supervisor?.startsAtBoot === false);
     context.print(
       context.options.flag("json")
         ? toJson(snapshot, findings)
-        : [...findingLines(findings, styleFor(context)), ...bootNote(withoutUnit)].join("\n"),
+        : [serviceLine(snapshot, style), ...findingLines(findings, style), ...bootNote(withoutUnit)]
+          .join("\n"),
     );
     for (const warning of warningsOf(context.flink!)) {
       context.printError(`masterd: warning: ${formatProblem(warning)}`);
@@ -130,7 +134,7 @@ async function watch(
   for (let last = "";; await delay(WATCH_INTERVAL_MS, { signal })) {
     const snapshot = await cluster.collect();
     const { findings } = diagnoseFlink(snapshot);
-    const sentences = findings.map(({ sentence }) => sentence);
+    const sentences = [judgeFlinkService(snapshot), ...findings].map(({ sentence }) => sentence);
     screen?.show([...sentences, "", ...tables(snapshot, styleFor(context)).split("\n")]);
     const line = isJson ? toJson(snapshot, findings) : sentences.join("; ");
     if (screen || line === last) continue;
@@ -139,6 +143,10 @@ async function watch(
       return EXIT_OK;
     }
   }
+}
+
+function serviceLine(snapshot: FlinkSnapshot, style: Style): string {
+  return paintService(judgeFlinkService(snapshot), style);
 }
 
 function tables({ jobManagers, taskManagers, jobs = [] }: FlinkSnapshot, style: Style): string {

@@ -20,6 +20,7 @@ import {
 } from "../application.ts";
 import { refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
+import { fixedSettings } from "./fixed_settings.ts";
 import { flinkNode, jobParents, pointersPath, type StoredJob, storedJobs } from "./stored_jobs.ts";
 
 const TIMEOUT_MS = 20_000;
@@ -76,6 +77,11 @@ export class ApplicationStore {
     });
   }
 
+  /** For a start whose job was not submitted yet, and will get the current settings. */
+  recordSettings(application: Application): Promise<void> {
+    return this.update(application, { settings: fixedSettings(application, this.#flink) });
+  }
+
   /** Records another start; undefined stands for a session cluster. No JobManager may run. */
   async replace(previous: Application | undefined, next: Application | undefined): Promise<void> {
     const [zk, path, inner] = [this.#zk, this.#path, argumentsPath(this.#namespace)];
@@ -89,7 +95,7 @@ export class ApplicationStore {
         ? [{ kind: "delete", path: inner }]
         : [];
       if (next) {
-        const data = encodeApplication(next);
+        const data = encodeApplication({ ...next, settings: fixedSettings(next, this.#flink) });
         await zk.createPath(this.#namespace, { acl, signal });
         steps.push(
           found ? { kind: "setData", path, data, version } : { kind: "create", path, data, acl },

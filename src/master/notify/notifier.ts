@@ -105,10 +105,10 @@ export class Notifier {
     return this.#outbox.problem;
   }
 
-  /** Whether these problems were announced, and no event is pending. */
+  /** Whether these problems were announced other than as planned work, and no event is pending. */
   hasDelivered(problems: readonly string[]): boolean {
     const { pending, announced } = this.#record ?? newRecord();
-    return pending.length === 0 &&
+    return pending.length === 0 && !announced.verdict.isPlanned &&
       problems.every((one) => announced.verdict.problems.includes(one));
   }
 

@@ -1,5 +1,5 @@
 /**
- * The rows about Flink. The supervisors are real, and run the stand-in for Flink of the recipe tests.
+ * The rows about Flink. The supervisors are real, and run the stand-in for Flink.
  * @module
  */
 import assert from "node:assert/strict";
@@ -9,14 +9,14 @@ import { sourceScript } from "../../support/hosts/installation.ts";
 import { run } from "../../support/login_shell.ts";
 import { freePort } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import type { Row, Site } from "./row.ts";
+import { type Row, type Site, untilFindings } from "./row.ts";
 
 const START = "masterd start-cluster";
 
 export async function openFlink(): Promise<Site> {
   await using stack = new AsyncDisposableStack();
   const server = stack.use(await ZooKeeperServer.start({ kind: "embedded" }));
-  const { home, write } = stack.use(await fakeFlink(server.address, { jobManagers: 2 }));
+  const { home, write, keepState } = stack.use(await fakeFlink(server.address, { jobManagers: 2 }));
   const environment = { PATH: `${home}/bin:${Deno.env.get("PATH")}` };
   const type: Site["type"] = async (line) => {
     const { code, lines, errors } = await run("sh", ["-ec", line], {
@@ -27,7 +27,9 @@ export async function openFlink(): Promise<Site> {
   };
   await write("bin/masterd", sourceScript());
   stack.defer(async () => void await type("masterd stop-cluster"));
-  await sh(`touch checkpoint; cp -r bin bin.original; ${START}`)({ type });
+  await keepState();
+  await write("usrlib/job.jar", "first");
+  await sh(`cp -r bin bin.original; ${START}`)({ type });
   return Object.assign(stack.move(), { home, type });
 }
 
@@ -43,11 +45,12 @@ function replies(path: string, reply: object): (site: Site) => Promise<void> {
   return sh(`echo '${JSON.stringify({ [path]: reply })}' >new; mv new replies.json`);
 }
 
+async function snapshotOf(site: Site): Promise<FlinkSnapshot> {
+  return JSON.parse((await site.type("masterd status --json 2>/dev/null")).text);
+}
+
 async function jobManager(site: Site, role: string): Promise<JobManagerSnapshot> {
-  const { jobManagers }: FlinkSnapshot = JSON.parse(
-    (await site.type("masterd status --json 2>/dev/null")).text,
-  );
-  return jobManagers.find((one) => one.role === role)!;
+  return (await snapshotOf(site)).jobManagers.find((one) => one.role === role)!;
 }
 
 async function restartStandby(site: Site, options = ""): Promise<void> {
@@ -57,6 +60,32 @@ async function restartStandby(site: Site, options = ""): Promise<void> {
   )(site);
 }
 
+/** Starts an application, unless an earlier row has left one. */
+async function application(site: Site): Promise<void> {
+  await sh(
+    `masterd status --json | grep -q '"application":{' || { masterd stop-cluster; ${START} --application; }`,
+  )(site);
+}
+
+/** A cause that needs a running application. */
+function inApplication(cause: (site: Site) => Promise<unknown>): (site: Site) => Promise<unknown> {
+  return (site) => application(site).then(() => cause(site));
+}
+
+/** What `bin/flink stop --savepointPath elsewhere` does. It links the savepoint to `savepoint`. */
+async function stopWithSavepoint(site: Site): Promise<void> {
+  const { leader, application } = await snapshotOf(site);
+  const job = `${leader!.address}/jobs/${application!.jobId}`;
+  const body = JSON.stringify({ triggerId: "1", targetDirectory: `${site.home}/elsewhere` });
+  await (await fetch(`${job}/stop`, { method: "POST", body })).json();
+  const { operation } = await (await fetch(`${job}/savepoints/1`)).json();
+  await Deno.symlink(operation.location, `${site.home}/savepoint`);
+  await untilFindings(site, ([first]) => first!.name === "application-ended");
+}
+
+const failJob = inApplication(sh("echo 163 >new; mv new exit"));
+const replaceJar = inApplication(sh("cp usrlib/job.jar previous; echo changed >>usrlib/job.jar"));
+const installFlink2 = sh("mv lib/flink-dist-1.jar lib/flink-dist-2.3.0.jar");
 const repairReplies = sh("rm replies.json");
 
 export const FLINK_ROWS: readonly Row<Site>[] = [
@@ -152,17 +181,64 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   {
     finding: "application-without-job",
     isSlow: true,
-    cause: async (site) => {
-      await sh(`masterd stop-cluster; ${START} --application`)(site);
-      await replies("/jobs/overview", { jobs: [] })(site);
-    },
+    cause: inApplication(replies("/jobs/overview", { jobs: [] })),
     follow: [repairReplies],
   },
   {
-    finding: "application-ended",
+    finding: "jars-differ",
+    when: "by mistake",
     isSlow: true,
-    cause: sh(`masterd stop-cluster; ${START} --application; echo 163 >new; mv new exit`),
+    cause: replaceJar,
+    follow: [sh("cp previous usrlib/job.jar"), "masterd rolling-restart"],
+  },
+  {
+    finding: "jars-differ",
+    when: "on purpose",
+    isSlow: true,
+    cause: replaceJar,
+    follow: ["masterd job upgrade"],
+  },
+  {
+    finding: ["job-upgrade-unfinished", "application-without-job"],
+    isSlow: true,
+    cause: inApplication(
+      sh("touch slow-savepoint; masterd job upgrade --timeout 3 || rm slow-savepoint"),
+    ),
+    follow: ["masterd job upgrade"],
+  },
+  {
+    finding: "application-ended",
+    when: "to keep the state",
+    isSlow: true,
+    cause: failJob,
+    follow: ["masterd job resume"],
+  },
+  {
+    finding: "application-ended",
+    when: "to start without the state",
+    isSlow: true,
+    cause: failJob,
     fill: () => ({ ARGUMENTS: "--job-classname Example" }),
     follow: [START],
+  },
+  {
+    finding: "jobs-of-other-version",
+    isSlow: true,
+    cause: inApplication(installFlink2),
+    fill: ({ home }) => ({ PATH: `'${home}/savepoint'` }),
+    follow: [
+      sh("mv lib/flink-dist-2.3.0.jar lib/flink-dist-1.jar"),
+      stopWithSavepoint,
+      installFlink2,
+      "masterd job resume --from",
+    ],
+  },
+  {
+    finding: "application-ended",
+    when: "no longer needed",
+    isSlow: true,
+    cause: failJob,
+    follow: ["masterd job dismiss"],
+    afterwards: sh(START),
   },
 ];

@@ -46,6 +46,17 @@ export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = t
       ? ["jobmanager", "taskmanager"].map((kind) => `${kind}.memory.process.size: 1g`)
       : [],
   );
+  /** Lets applications leave checkpoints and savepoints in this directory. */
+  const keepState = async () => {
+    await write("checkpoint");
+    await Deno.mkdir(`${home}/checkpoints`);
+    await write(
+      "conf/config.yaml",
+      await Deno.readTextFile(`${home}/conf/config.yaml`),
+      `execution.checkpointing.dir: ${home}/checkpoints`,
+      `execution.checkpointing.savepoint-dir: ${home}/savepoints`,
+    );
+  };
   const masterd = async (line: string, code = 0) => {
     const env = { PATH: `${home}/bin:${Deno.env.get("PATH")}` };
     await using process = TestProcess.start(ownProgram()[0]!, {
@@ -60,6 +71,7 @@ export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = t
     home,
     ports,
     write,
+    keepState,
     masterd,
     [Symbol.asyncDispose]: () => Deno.remove(home, { recursive: true }),
   };

@@ -1,8 +1,17 @@
 /**
  * Takes part in Flink's election and answers its REST routes, for tests without Java. The leader appends its events to
- * the file `events`, and exits with the code in the file `exit`.
+ * the file `events`, and exits with the code in the file `exit`. The job of an application can be stopped with a
+ * savepoint, and has checkpoints if the directory `checkpoints` exists.
  */
-import { appendFileSync, existsSync, readdirSync, readFileSync, rmSync } from "node:fs";
+import {
+  appendFileSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  writeFileSync,
+} from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
 import { connect, parentPath, retryOnConnectionLoss } from "zookeeper";
 import { latchQueue } from "../../../src/election/latch_order.ts";
@@ -12,8 +21,11 @@ import { encodeLeaderInformation } from "../../../src/election/leader_format.ts"
 const setting = (key: string) =>
   Deno.args.findLast((word) => word.startsWith(`${key}=`))!.slice(key.length + 1);
 const port = Number(setting("rest.bind-port"));
+const jobId = Deno.args.includes("--job-id")
+  ? Deno.args[Deno.args.indexOf("--job-id") + 1]
+  : undefined;
 const job = {
-  jid: "1",
+  jid: jobId ?? "1",
   name: "counting\x1b[2J",
   state: "RUNNING",
   tasks: { running: 1, total: 1 },
@@ -28,15 +40,41 @@ const ROUTES: Record<string, unknown> = {
   get "/taskmanagers"() {
     return { taskmanagers: taskManagers().map((id) => ({ id })) };
   },
-  "/jobs/1/checkpoints": { latest: { completed: existsSync("checkpoint") ? {} : null } },
+  [`/jobs/${job.jid}/checkpoints`]: { latest: { completed: existsSync("checkpoint") ? {} : null } },
 };
 
-Deno.serve({ hostname: "127.0.0.1", port }, ({ url }) => {
+/** Writes the start of a savepoint or checkpoint: a magic number, a version, and its own number. */
+function writeState(directory: string, number: bigint): void {
+  const metadata = new DataView(new ArrayBuffer(16));
+  metadata.setBigUint64(8, number);
+  mkdirSync(directory, { recursive: true });
+  writeFileSync(`${directory}/_metadata`, new Uint8Array(metadata.buffer));
+}
+
+/** Like Flink, this process exits only after somebody has read the result. The file `slow-savepoint` hides that. */
+function stopWithSavepoint({ triggerId, targetDirectory }: Record<string, string>): void {
+  const location = `${targetDirectory}/savepoint-${job.jid.slice(0, 6)}-0`;
+  if (location.startsWith("/")) writeState(location, 2n);
+  job.state = "FINISHED";
+  Object.defineProperty(ROUTES, `/jobs/${job.jid}/savepoints/${triggerId}`, {
+    get() {
+      if (existsSync("slow-savepoint")) return { status: { id: "IN_PROGRESS" } };
+      setTimeout(() => writeFileSync("exit", "0"), 200);
+      return { status: { id: "COMPLETED" }, operation: { location } };
+    },
+  });
+}
+
+Deno.serve({ hostname: "127.0.0.1", port }, async (request) => {
   if (existsSync("deny")) return new Response("", { status: 401 });
   const replies = existsSync("replies.json")
     ? JSON.parse(readFileSync("replies.json", "utf8"))
     : {};
-  const { pathname } = new URL(url);
+  const { pathname } = new URL(request.url);
+  if (pathname.endsWith("/stop")) {
+    stopWithSavepoint(await request.json());
+    return Response.json({}, { status: 202 });
+  }
   return Response.json(replies[pathname] ?? ROUTES[pathname] ?? {});
 });
 
@@ -70,10 +108,9 @@ if (existsSync(`unable-${port}`)) Deno.exit(2);
 const leader = { address: `http://127.0.0.1:${port}`, leaderSessionId: crypto.randomUUID() };
 await zk.create(connectionInfo, encodeLeaderInformation(leader), { mode: "ephemeral" });
 
-const jobId = Deno.args.includes("--job-id")
-  ? Deno.args[Deno.args.indexOf("--job-id") + 1]
-  : undefined;
-const jobNode = `/flink/default/jobgraphs/${jobId}`;
+const store = existsSync("lib/flink-dist-1.jar") ? "jobgraphs" : "execution-plans";
+const jobNode = `/flink/default/${store}/${jobId}`;
+if (jobId && existsSync("checkpoints")) writeState(`checkpoints/${jobId}/chk-1`, 1n);
 if (jobId) await zk.createPath(jobNode);
 appendFileSync(
   "events",
@@ -89,4 +126,5 @@ for (let known = taskManagers(); !existsSync("exit"); await sleep(20)) {
 }
 const code = Number(readFileSync("exit", "utf8"));
 rmSync("exit");
+if (job.state === "FINISHED") await zk.delete(jobNode);
 Deno.exit(code);

@@ -22,7 +22,7 @@ async function findingsFor(
   { states = ["RUNNING"], checkpoints = [], checkpointMs, failuresMs = [], waiting, intervalMs }:
     Answers,
 ): Promise<Record<string, string>> {
-  const answers: Record<string, unknown> = {
+  const answers = (maxExceptions: number): Record<string, unknown> => ({
     overview: {
       jobs: states.map((state, start) => (
         {
@@ -46,7 +46,7 @@ async function findingsFor(
     plan: { plan: { type: waiting } },
     exceptions: {
       exceptionHistory: {
-        entries: failuresMs.map((timestamp) => (
+        entries: failuresMs.slice(0, maxExceptions).map((timestamp) => (
           {
             timestamp,
             stacktrace: "a.JobException: gave up\nCaused by: java.io.IOException: broken",
@@ -54,10 +54,15 @@ async function findingsFor(
         )),
       },
     },
-  };
+  });
   await using server = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen: () => {} },
-    ({ url }) => Response.json(answers[new URL(url).pathname.split("/").at(-1)!]),
+    ({ url }) => {
+      const { pathname, searchParams } = new URL(url);
+      return Response.json(
+        answers(Number(searchParams.get("maxExceptions")))[pathname.split("/").at(-1)!],
+      );
+    },
   );
   await using flink = await flinkWith([]);
   const api = new RestApi({ host: "127.0.0.1", port: server.addr.port }, {
@@ -90,11 +95,24 @@ Deno.test("three failed checkpoints in a row are a finding", async () => {
   );
 });
 
-Deno.test("three restarts are a finding until a checkpoint or five minutes follow", async () => {
+Deno.test("three restarts at once are a finding until a checkpoint or five minutes follow", async () => {
   const failuresMs = [NOW_MS - 1, NOW_MS - 2, NOW_MS - 4];
   assert.match((await findingsFor({ failuresMs }))["jobs-restarting"]!, /IOException: broken/);
   assert.deepEqual(await findingsFor({ failuresMs, checkpointMs: NOW_MS - 3 }), {});
   assert.deepEqual(await findingsFor({ failuresMs: [3, 2, 1] }), {});
+});
+
+Deno.test("recurring restarts are a finding despite checkpoints, until the next one is overdue", async () => {
+  const after = async (...secondsAgo: number[]) =>
+    (await findingsFor({
+      failuresMs: secondsAgo.map((seconds) => NOW_MS - 1000 * seconds),
+      checkpointMs: NOW_MS - 1,
+    }))["jobs-restarting"];
+  assert.match((await after(10, 30, 50))!, /count \(IOException: broken\)/);
+  assert.ok(await after(1, 4, 7, 10, 13));
+  assert.ok(await after(290, 291, 292, 590, 591, 592, 890));
+  assert.equal(await after(70, 90, 110), undefined);
+  assert.equal(await after(10, 11, 12, 13, 300), undefined);
 });
 
 Deno.test("a waiting task is a finding, except in a batch job", async () => {

@@ -33,13 +33,18 @@ import { shortText } from "../../../base/text/printable.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import { judgeService } from "../../../diagnosis/service.ts";
+import type { ServiceStatus } from "../../../api/cluster_document.ts";
 import type { Finding } from "../../../diagnosis/rules/finding.ts";
 import { isDrift } from "../../../diagnosis/rules/drift_rules.ts";
 import { ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
 
 /** The first line of status and doctor. */
 export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
-  const { state, sentence } = judgeService(snapshot);
+  return paintService(judgeService(snapshot), style);
+}
+
+/** The sentence in the color of the state. */
+export function paintService({ state, sentence }: ServiceStatus, style: Style): string {
   if (state === "up") return style.good(sentence);
   return state === "down" ? style.bad(sentence) : style.doubtful(sentence);
 }
