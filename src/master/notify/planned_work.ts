@@ -14,8 +14,16 @@ const OF_ROLLOUT = [
   "different-versions",
   "unit-mismatch",
 ];
-/** The critical findings of a leader that is being replaced. All but the first are those of Flink. */
-const OF_HANDOVER = ["no-leader", "flink-stopped", "jobmanagers-unreachable", "rest-unreadable"];
+/** The critical findings of a leader or a job that is being replaced. All but the first are those of Flink. */
+const OF_HANDOVER = [
+  "no-leader",
+  "flink-stopped",
+  "jobmanagers-unreachable",
+  "rest-unreadable",
+  "application-without-job",
+  "jobs-not-running",
+  "job-upgrade-unfinished",
+];
 /** No operation causes these warnings. Others make the operation fail if they last, and are reported then. */
 const FAILURES = ["host-down", "cooling-down"];
 /** After this time, a rollout was forgotten, or an operation is stuck. */

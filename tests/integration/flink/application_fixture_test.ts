@@ -28,6 +28,9 @@ const WITH_PROGRESS =
 "progress":{"wasSubmitted":true,"originNumber":5,"checkpoint":{"path":"s3://b/chk-6","number":6,"timeMs":1767323046000}},
 "end":{"outcome":"failed","time":"2026-01-02T03:04:08Z","restorePoint":{"path":"s3://b/chk-7","number":7,"timeMs":1767323047000,"isFinal":true}},
 "upgrade":{"step":"starting","id":"${ID}","savepoint":"s3://b/savepoint","savepointMs":1767323045000,"from":{"arguments":["a"]},"to":{"arguments":["b"]}}}`;
+/** As 0.3.0 writes it. Never change this. */
+const WITH_SETTINGS =
+  `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","settings":{"parallelism.default":"2"}}`;
 
 Deno.test("stored records of a running and an ended application are read completely", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
@@ -45,6 +48,8 @@ Deno.test("stored records of a running and an ended application are read complet
     (await readApplication(zk, namespace, { signal: testTimeout() }))?.application;
   assert.deepEqual(await read("/three"), { ...JSON.parse(UPGRADING), arguments: undefined });
   assert.deepEqual(await read("/progress"), { ...JSON.parse(WITH_PROGRESS), arguments: undefined });
+  await zk.create("/settings.masterd-application", new TextEncoder().encode(WITH_SETTINGS));
+  assert.deepEqual((await read("/settings"))!.settings, { "parallelism.default": "2" });
   const common = { format: 1, id: ID, jobId: JOB_ID };
   assert.deepEqual(await read("/one"), {
     ...common,

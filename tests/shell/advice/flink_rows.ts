@@ -28,7 +28,8 @@ export async function openFlink(): Promise<Site> {
   await write("bin/masterd", sourceScript());
   stack.defer(async () => void await type("masterd stop-cluster"));
   await keepState();
-  await write("usrlib/job.jar", "first");
+  // An upgrade looks for the signature that ends a ZIP file.
+  await write("usrlib/job.jar", "PK\x05\x06");
   await sh(`cp -r bin bin.original; ${START}`)({ type });
   return Object.assign(stack.move(), { home, type });
 }

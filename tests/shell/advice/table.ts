@@ -9,7 +9,7 @@ import { PROGRAM_ROWS } from "./program_rows.ts";
 
 export interface Table {
   rows: readonly { finding: string | readonly string[] }[];
-  /** The findings that need real hosts or a real Flink, by the file in `tests` that follows their advice. */
+  /** The findings that need real hosts, by the file in `tests` that follows their advice. */
   elsewhere: Readonly<Record<string, readonly string[]>>;
   /** The findings whose advice names no command of masterd. */
   withoutCommand: readonly string[];
@@ -18,10 +18,7 @@ export interface Table {
 /** Without the findings about ZooKeeper, which are the same for Flink. */
 export const FLINK_TABLE: Table = {
   rows: FLINK_ROWS,
-  elsewhere: {
-    "interop_extra/flink_upgrade_test.ts": ["jars-differ", "job-upgrade-unfinished"],
-    "interop_extra/flink_versions_test.ts": ["jobs-of-other-version"],
-  },
+  elsewhere: {},
   withoutCommand: `
     checkpoints-stale jobs-interrupted jobs-not-running jobs-restarting jobs-unreadable
     slow-failover storage-not-shared storage-unusable taskmanagers-dead well

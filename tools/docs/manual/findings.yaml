@@ -649,7 +649,8 @@ Daemons of Flink:
     meaning: >-
       No JobManager is running.
     remedy: >-
-      Run `masterd start-cluster`.
+      Run `masterd start-cluster`. If the job of an application has ended or its upgrade is
+      unfinished, run the `masterd job` command that doctor names instead.
   jobmanagers-crashing:
     meaning: >-
       A JobManager has crashed at least twice in a row. The finding gives the root cause from its
@@ -742,15 +743,16 @@ Jobs of Flink:
   application-ended:
     meaning: >-
       The job of an [application](flink-jobs.md) has finished, was cancelled, or has failed for
-      good, and its cluster has ended with it. The finding is critical if the job has failed.
+      good, and its cluster has ended with it. The finding is only a warning if the job has finished
+      successfully. It stays until you resume, replace or dismiss the application.
     remedy: >-
       `masterd logs` shows how the job ended. To continue with its state, run `masterd job resume`,
       or `masterd job upgrade` with another jar. To start without its state, run `masterd
-      start-cluster --application -- ARGUMENTS`.
+      start-cluster --application -- ARGUMENTS`. If you no longer need it, run `masterd job dismiss ID`.
   application-without-job:
     meaning: >-
       The cluster of an application runs, but has no active job, so no data is processed. The main
-      method may not have submitted the job yet.
+      method may not have submitted the job yet. The finding is only a warning if the job has just finished successfully.
     remedy: >-
       If `masterd job upgrade` was interrupted, repeat it. Otherwise wait, and read `masterd logs`
       if the finding lasts.
@@ -776,7 +778,7 @@ Jobs of Flink:
       that it has opened. To change the job on purpose, use `masterd job upgrade`.
   job-upgrade-unfinished:
     meaning: >-
-      `masterd job upgrade` is running, or was interrupted.
+      `masterd job upgrade` is running, or was interrupted. The finding is critical while the upgrade keeps all daemons stopped.
     remedy: >-
       If the command no longer runs, repeat it. It continues the upgrade.
   jobs-failed:
@@ -796,6 +798,7 @@ Jobs of Flink:
   jobs-not-running:
     meaning: >-
       A job makes no progress, because it is starting or restarting, or its tasks wait for slots.
+      The finding is critical for an application in which no task runs, and otherwise a warning.
     remedy: >-
       If the finding lasts, check the job's exceptions and the free slots in Flink's web UI.
   jobs-of-other-version:
@@ -808,7 +811,9 @@ Jobs of Flink:
       or an application with `masterd job resume --from PATH`.
   jobs-restarting:
     meaning: >-
-      A job has failed three times in five minutes, and has completed no checkpoint since.
+      A job has failed three times in five minutes, and has completed no checkpoint since. The finding also
+      appears despite checkpoints if the job has failed on three occasions within 30 minutes. It then ends when
+      the job has run for twice its usual time between failures, and for at least one minute.
     remedy: >-
       Read the job's exceptions in Flink's web UI, and fix their cause.
   jobs-unreadable:

@@ -10,7 +10,7 @@ export const JOB: Declaration = {
   notes: [
     "  upgrade  stops an application with a savepoint, and continues it with the new jar or arguments",
     "  resume   starts an ended application from its newest savepoint or retained checkpoint",
-    "  dismiss  ends the finding of the failed job with this name or ID",
+    "  dismiss  forgets the failed job with this name or ID, or the ended application with this job ID",
     "",
     "Exit codes:",
     "   0  done",
