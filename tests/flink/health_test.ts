@@ -76,6 +76,7 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     assert.match(verdict.sentence, /BadException: no memory/);
     assert.doesNotMatch(await flink.masterd("doctor", 1), /firewall/);
     assert.deepEqual([await codes("/live"), await codes("/ready")], [[200, 200], [503, 503]]);
+    assert.deepEqual(await codes("/findings/jobs-failed"), [200, 200]);
   });
   await test.step("the next start has its own options and its own cause", async () => {
     await flink.write(
