@@ -19,6 +19,7 @@ import { StateError } from "../state/errors.ts";
 import type { Operation } from "./installation.ts";
 import { poll } from "../base/async/delay.ts";
 import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
+import { judgeService } from "../diagnosis/service.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -88,7 +89,15 @@ export async function monitorCluster(
         });
       return obstacles.map(({ sentence }) => sentence);
     },
-    validate: () => validateBeforeRestart(configuration, signal),
+    async validate() {
+      const failures = await validateBeforeRestart(configuration, signal);
+      if (failures.length === 0) return failures;
+      // Without ZooKeeper the validation cannot run, and only the masters can tell that there is no service to protect.
+      const snapshot = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });
+      const isDown = snapshot.election.kind === "unreachable" &&
+        judgeService(snapshot).state === "down";
+      return isDown ? [] : failures;
+    },
     async endCoolDowns() {
       const hasAny = async () => {
         const snapshot = await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal });

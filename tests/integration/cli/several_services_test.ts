@@ -23,6 +23,7 @@ masterd.failsafe: false
 masterd.jobmanager.command: sleep 999
 masterd.jobmanager.address: ${id}.example:7000
 masterd.jobmanager.before-start: sh -c '[ $MASTERD_WEBUI_PORT = ${a} -o ! -e broken ]'
+masterd.jobmanager.validate: test ! -e invalid
 masterd.jobmanager.restart-attempts: 1
 masterd.jobmanager.restart-delay: 50 ms
 masterd.jobmanager.cool-down: 1 s
@@ -63,11 +64,19 @@ Deno.test("several services on the same hosts", async (test) => {
     assert.match((await untilCheck(1)).text, /^\/two: warning: Failovers are paused/m);
     assert.match(
       await masterd(1, `maintenance on ${A} --all`),
-      /^masterd: nothing was changed: \/two: failovers are paused/,
+      /^masterd: nothing was changed: \/two: failovers are paused\. With --force/,
     );
     await masterd(0, "resume", two);
     assert.match(await masterd(1, "maintenance on localhots --all"), /did you mean localhost/);
     await masterd(64, `maintenance on ${A}:1 --all`);
+  });
+
+  await test.step("--all does not recommend --force after a failed validation", async () => {
+    await Deno.writeTextFile(`${two.home.homeDir}/invalid`, "");
+    const text = await masterd(1, `maintenance on ${A} --all`);
+    await Deno.remove(`${two.home.homeDir}/invalid`);
+    assert.match(text, /nothing was changed: \/two: [^]*--no-validate/);
+    assert.doesNotMatch(text, /--force/);
   });
 
   await test.step("--all undoes its changes if a switchover fails", async () => {

@@ -7,6 +7,9 @@ import { freePorts } from "../../support/ports.ts";
 import { canMount, smallFileSystem } from "../../support/private_mount.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { startNeeds } from "../../../src/diagnosis/preflight/start_needs.ts";
+import { StartCheck } from "../../../src/reload/drift/start_check.ts";
 
 const CAPABILITIES = "-dac_override,-dac_read_search";
 /** Makes the modes of files apply to root, too. */
@@ -112,4 +115,20 @@ Deno.test({
     home.startBy(smallFileSystem(directory, "10m").prefix, "jobmanager", "--webui-port", `${port}`);
     await shows(port, "/api/v1/status", /state\/zookeeper-1","condition":"almost-full"/);
   },
+});
+
+Deno.test("the certificate for the storage is reported before it expires", async () => {
+  const tls = ["ca-file: ca.pem", "cert-file: own.pem", "key-file: own.key"]
+    .map((line) => `masterd.storage.tls.${line}\n`).join("");
+  const storage = `high-availability.storageDir: swebhdfs://localhost/state\n${tls}`;
+  await using home = await MasterdHome.create({
+    "conf/flink-conf.yaml": clusterConf("localhost:1", "30 s", storage),
+  });
+  const { homeDir } = home;
+  const issuer = await createAuthority(`${homeDir}/ca`);
+  await createCertificate(`${homeDir}/own`, { issuer, ageDays: 365, days: 10 });
+  const source = { homeDir, confDir: `${homeDir}/conf`, environment: {}, dynamicProperties: [] };
+  const { configuration } = await loadConfiguration(source);
+  const { expiring } = await new StartCheck(startNeeds(configuration)).run();
+  assert.match(`${expiring}`, /own.pem expires at/);
 });

@@ -4,6 +4,9 @@ import { validateBeforeRestart, validateMaster } from "../../../src/hosts/progra
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
+import { monitorCluster } from "../../../src/hosts/cluster_monitor.ts";
+import type { Operation } from "../../../src/hosts/installation.ts";
+import { freePort } from "../../support/ports.ts";
 
 const REJECTION = "echo bad password hunter2; exit 3";
 
@@ -34,6 +37,8 @@ masterd.jobmanager.validate: sh conf/test`);
   await a.becomes("leader");
   b.start();
   await bothQueued();
+  const { homeDir } = a.home;
+  const source = { homeDir, confDir: `${homeDir}/conf`, environment: {}, dynamicProperties: [] };
 
   await step(
     "a failure at the start is reported without its output, and is no defect",
@@ -50,13 +55,6 @@ masterd.jobmanager.validate: sh conf/test`);
   await step(
     "no restart is refused for a failure that it cures, or that of another host",
     async () => {
-      const { homeDir } = a.home;
-      const source = {
-        homeDir,
-        confDir: `${homeDir}/conf`,
-        environment: {},
-        dynamicProperties: [],
-      };
       const { configuration } = await loadConfiguration(source);
       const of = ({ port }: TestMaster) =>
         validateMaster(configuration, { host: "localhost", port }, testTimeout());
@@ -128,4 +126,23 @@ masterd.jobmanager.validate: sh conf/test`);
     await run(a, "program restart --no-validate", 1);
     assert.match(await run(a, "program restart", 1), /the program fails[^]*\| no disk/);
   });
+
+  await step(
+    "without ZooKeeper, it refuses no rolling restart of a service that is down",
+    async () => {
+      await write(a, "conf/masters", `localhost:${a.port}\n`);
+      const { configuration } = await loadConfiguration({
+        ...source,
+        dynamicProperties: [`high-availability.zookeeper.quorum=127.0.0.1:${freePort()}`],
+      });
+      await using monitor = await monitorCluster(
+        configuration,
+        { signal: testTimeout() } as Operation,
+      );
+      assert.deepEqual(await monitor.validate(), []);
+      // A master that does not answer may serve in failsafe mode.
+      await a.process.stop();
+      assert.match((await monitor.validate()).join(), /Cannot run masterd.jobmanager.validate/);
+    },
+  );
 });

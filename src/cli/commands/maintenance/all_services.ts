@@ -43,13 +43,17 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
   if (options.flag("force")) {
     for (const obstacle of obstacles) printError(printable(`warning: ${obstacle}`));
   } else {
+    let helpsForce = obstacles.length > 0;
     for (const service of services) {
-      const problem = await findObstacle(zk, service);
-      if (problem !== undefined) obstacles.push(`${service.id}: ${problem}`);
+      const found = await findObstacle(zk, service);
+      if (found === undefined) continue;
+      helpsForce ||= typeof found === "string";
+      obstacles.push(`${service.id}: ${typeof found === "string" ? found : found.invalid}`);
     }
     if (obstacles.length > 0) {
-      const message = `nothing was changed: ${obstacles.join("; ")}. With --force, ${name} stops ` +
-        "leading even if no other master takes over, and changes to files that are not saved are lost";
+      const force = `. With --force, ${name} stops leading even if no other master takes over, ` +
+        "and changes to files that are not saved are lost";
+      const message = `nothing was changed: ${obstacles.join("; ")}${helpsForce ? force : ""}`;
       return { outcome: "refused", message };
     }
   }
@@ -104,8 +108,11 @@ async function unknownHost(zk: ZooKeeper, request: Request): Promise<Result> {
   return { outcome: "refused", message };
 }
 
-/** Why the host could not leave this service. Changes nothing. */
-async function findObstacle(zk: ZooKeeper, service: Service): Promise<string | undefined> {
+/** Why the host could not leave this service. `invalid` is a failed validation, which --force does not skip. Changes nothing. */
+async function findObstacle(
+  zk: ZooKeeper,
+  service: Service,
+): Promise<string | { invalid: string } | undefined> {
   const { name, configuration, layout, before: { entries, queue, leader }, timeoutMs, signal } =
     service;
   const isLeading = leader !== undefined && isOnHost(leader.participant, service);
@@ -123,7 +130,7 @@ async function findObstacle(zk: ZooKeeper, service: Service): Promise<string | u
   const skipsValidation = service.context.options.flag("no-validate");
   const refusal = check.kind === "plan" &&
     await checkProgram(zk, check.plan, { configuration, skipsValidation, signal });
-  if (refusal) return switchoverText({ kind: "refused", refusal }, timeoutMs);
+  if (refusal) return { invalid: switchoverText({ kind: "refused", refusal }, timeoutMs) };
   return await findUnsavedFiles([leader.participant, to], service);
 }
 
