@@ -33,10 +33,10 @@ interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers, Ansible and more 
 	@tools/test/interop_extra_ansible.sh
 
 faults: build ## Fault tests: kills, partitions, freezes, restarts; takes about half an hour
-	@tools/test/faults.sh
+	@tools/test/fault_suite.sh
 
 soak: build ## The fault tests with more rounds, and endurance tests; takes several hours
-	@tools/test/faults.sh --soak
+	@tools/test/fault_suite.sh --soak
 
 bench: build ## Compares with other ZooKeeper clients and Apache's server
 	@tools/bench.sh
