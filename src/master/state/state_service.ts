@@ -243,9 +243,15 @@ export class StateService implements AsyncDisposable {
         this.#run = { startedAt: monotonicNow(), isRestart: true };
         await this.#writeToken(token);
         if (files === undefined || !restoresFiles) return;
-        await files[Symbol.asyncDispose]();
+        const previous = files;
+        await previous[Symbol.asyncDispose]();
         files = this.#files = this.#openFiles(leaderState, leadership)!;
-        const outcome = await files.restore({ master: nameOf(address), round: ++round, signal });
+        const outcome = await files.restore({
+          master: nameOf(address),
+          round: ++round,
+          previous,
+          signal,
+        });
         return outcome.kind === "refused" ? defectOf(outcome) : undefined;
       },
       [Symbol.asyncDispose]: async () => {

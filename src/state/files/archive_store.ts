@@ -41,6 +41,8 @@ export class ArchiveStore {
   /** Those of them that need not be written again. */
   #intact = new Set<string>();
   #clockOffsetMs = -monotonicNow();
+  readonly #writes = new Set<Promise<unknown>>();
+  #isClosed = false;
 
   /** `manifest` is the last save; `maxTotalBytes` the size of the storage, if it has a limit. */
   constructor(state: Entries, options: { manifest?: Manifest; maxTotalBytes?: number }) {
@@ -118,6 +120,21 @@ export class ArchiveStore {
     }
   }
 
+  /** Rejects further writes, also those of a call that was abandoned. Resolves when the others have ended. */
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    await Promise.allSettled(this.#writes);
+  }
+
+  async #write(name: string, content: Uint8Array | "delete"): Promise<void> {
+    if (this.#isClosed) throw new Error("The save was abandoned");
+    const write: Promise<unknown> = content === "delete"
+      ? this.#state.delete(name, {})
+      : this.#state.put(name, ReadableStream.from([content]), {});
+    this.#writes.add(write);
+    await write.finally(() => this.#writes.delete(write));
+  }
+
   async #isShortOfSpace(options: { signal: AbortSignal }): Promise<boolean> {
     return partsOf(...this.#generations).difference(partsOf(this.#manifest)).size >
         MAX_GENERATION_PARTS ||
@@ -171,12 +188,12 @@ export class ArchiveStore {
 
   async #put(name: string, content: Uint8Array): Promise<void> {
     this.#entries!.add(name);
-    await this.#state.put(name, ReadableStream.from([content]), {});
+    await this.#write(name, content);
     this.#intact.add(name);
   }
 
   async #putManifest(next: Manifest, encoded: Uint8Array): Promise<void> {
-    await this.#state.put(MANIFEST_ENTRY, ReadableStream.from([encoded]), {}).catch((error) => {
+    await this.#write(MANIFEST_ENTRY, encoded).catch((error) => {
       if (isStateError(error, "unknown-outcome")) this.#uncertain.push(next);
       throw error;
     });
@@ -195,7 +212,7 @@ export class ArchiveStore {
       await inParallel(names, PARALLEL_PARTS, async (name) => {
         signal.throwIfAborted();
         this.#intact.delete(name);
-        await this.#state.delete(name, {}).catch((error) => {
+        await this.#write(name, "delete").catch((error) => {
           if (!isStateError(error, "not-found")) throw error;
         });
         this.#entries!.delete(name);

@@ -73,6 +73,8 @@ export class LeaderFiles implements AsyncDisposable {
   #hasWarnedOfType = false;
   #backlogTimer: ReturnType<typeof setTimeout> | undefined;
   #saving: Promise<void> | undefined;
+  /** Resolves when the writes of abandoned saves have ended. */
+  #settled: Promise<void> | undefined;
   #hurry = new AbortController();
   /** When the latest regular save that has ended began. */
   readonly #attemptedAt = new LatestValue(-Infinity);
@@ -96,16 +98,28 @@ export class LeaderFiles implements AsyncDisposable {
     return this.#error;
   }
 
-  /** Restores the files, unless this host has the newest, and starts saving. After a failure, nothing is saved. */
+  /**
+   * Restores the files, unless this host has the newest, and starts saving. After a failure, nothing is saved.
+   * `previous` has served the last `round` of this leadership, and was disposed of.
+   */
   async restore(
-    { master, round = 0, signal }: { master: string; round?: number; signal: AbortSignal },
+    { master, round = 0, previous, signal }: {
+      master: string;
+      round?: number;
+      previous?: LeaderFiles;
+      signal: AbortSignal;
+    },
   ): Promise<RecoveryOutcome> {
     const { configuration: { backupDir }, state, maxTotalBytes, logger } = this.#options;
+    this.#settled = previous && previous.#settled;
     try {
       const takeover = await abandonAfter(
         async (signal) => {
           const error = await this.#noteError;
           if (error !== undefined) throw error;
+          // The fence does not stop a late manifest of the same leadership, whose parts would look unused here.
+          await this.#settled;
+          signal.throwIfAborted();
           // Names the backup, which must not replace that of an earlier round.
           const epoch = this.#options.epoch + BigInt(round);
           return await takeOver(
@@ -154,6 +168,7 @@ export class LeaderFiles implements AsyncDisposable {
     clearTimeout(this.#backlogTimer);
     if (this.#started === undefined) return;
     await this.#saveLast(this.#started);
+    this.#settled = this.#started.store.close();
     await writeRecords(this.#options.paths);
   }
 
