@@ -33,6 +33,11 @@ export const MOVE_CAUSES = [
 ] as const;
 export type MoveCause = typeof MOVE_CAUSES[number];
 
+/** Whether a switchover with this cause leaves a leader that has a defect. */
+export function isDefectCause(cause: string | undefined): boolean {
+  return cause !== "failback" && MOVE_CAUSES.some((one) => one === cause);
+}
+
 /** What rules read instead of the reason: the part that has the defect, or a case that they treat specially. */
 export const DEFECT_CODES = [...MOVE_CAUSES, "state-access", "newer-files", "cool-down"] as const;
 export type DefectCode = typeof DEFECT_CODES[number];

@@ -127,7 +127,7 @@ export async function planAndSwitchOver(
           (signal) => outputOfTarget(zk, plan, { configuration, signal }),
           limit,
         ).catch(() => undefined),
-        filesProblem: await findFilesProblem(configuration, plan, signal),
+        filesProblem: await findFilesProblem(configuration, plan, options),
       };
     }
     if (outcome.kind === "refused") return outcome;

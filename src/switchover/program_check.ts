@@ -8,7 +8,7 @@ import { inquiryOptions } from "../coordination/command_session.ts";
 import { commandOf } from "../diagnosis/rules/command.ts";
 import { differingNames } from "../diagnosis/rules/drift_rules.ts";
 import { listed } from "../base/text/phrases.ts";
-import { MOVE_CAUSES } from "../election/fitness.ts";
+import { isDefectCause } from "../election/fitness.ts";
 import { askForOutput, validateOn } from "../election/program/inquiries.ts";
 import { readMasters } from "../election/program/requests.ts";
 import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
@@ -27,7 +27,7 @@ export async function checkProgram(
   { configuration, skipsValidation, cause, onWait, signal }: Options,
 ): Promise<SwitchoverRefusal | undefined> {
   // A leader that moves away from its own defect must not wait.
-  if (cause !== "failback" && MOVE_CAUSES.some((one) => one === cause)) return undefined;
+  if (isDefectCause(cause)) return undefined;
   const masters = await Promise.all([plan.from, plan.target].map(async ({ participant: name }) => (
     { name, ...await askStatus(configuration, name, { withConfiguration: true, signal }) }
   )));

@@ -8,7 +8,7 @@ import { isOnlyImpaired, type MasterStatus } from "../diagnosis/collect/master_s
 import { filesProblem } from "../diagnosis/rules/files_rules.ts";
 import { describePause } from "../diagnosis/text.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { RANKS } from "../election/fitness.ts";
+import { isDefectCause, RANKS } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
 import { findMaintenance, readMaintenance } from "../election/maintenance.ts";
@@ -44,7 +44,7 @@ export async function checkSwitchover(
     if (check.kind !== "plan" || isForced) return check;
     const { participant, name } = check.plan.target;
     const [problem, status] = await Promise.all([
-      findFilesProblem(configuration, check.plan, signal),
+      findFilesProblem(configuration, check.plan, { cause, signal }),
       askStatus(configuration, participant, { signal }),
     ]);
     const isPublished = check.plan.leader !== undefined;
@@ -105,11 +105,13 @@ function reasonToWait(
 export async function findFilesProblem(
   configuration: Configuration,
   { from, target }: SwitchoverPlan,
-  signal: AbortSignal,
+  { cause, signal }: Pick<CheckOptions, "cause" | "signal">,
 ): Promise<string | undefined> {
   if (configuration.state.files === undefined) return undefined;
   const problems = await Promise.all([from, target].map(async ({ participant: name }) => {
     const status = await askStatus(configuration, name, { signal });
+    // As in a failover, the service goes first, and the target keeps its originals in a backup.
+    if (isDefectCause(cause) && status?.stateAccess?.files?.kind === "originals") return undefined;
     return status && filesProblem({ name, status });
   }));
   return problems[0] ?? problems[1];

@@ -63,7 +63,7 @@ function reportsOf(master: Master): Reports {
   const { cluster, name, role, restarts, check, virtualIps, state, services } = master;
   return {
     isElected: role.term !== undefined,
-    command: { state: restarts.state },
+    command: { state: restarts.state, isLeading: restarts.isLeading },
     hostCheck: check?.status.value,
     address: virtualIps?.defect,
     requiredFile: cluster.isUnfit(name) ? MISSING : undefined,

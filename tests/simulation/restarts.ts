@@ -51,6 +51,7 @@ export class Restarts {
   /** How often this master has tried to start the command. */
   attempts = 0;
   state: CommandState = { kind: "idle" };
+  isLeading = false;
   readonly switch = new ProgramSwitch();
   /** Since when the current leadership has waited for `program start`, if it has begun so. */
   restingSince: number | undefined;
@@ -101,8 +102,12 @@ export class Restarts {
       });
     this.restingSince = this.switch.isStopped ? this.master.cluster.world.now : undefined;
     const rest = () => Promise.resolve(ready.resolve(true));
+    this.isLeading = true;
     const end = this.switch.follow({ run, rest }, ended.signal)
-      .then(() => ({})).finally(() => ready.resolve(false));
+      .then(() => ({})).finally(() => {
+        this.isLeading = false;
+        ready.resolve(false);
+      });
     return {
       ready: ready.promise,
       end,

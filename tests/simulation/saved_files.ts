@@ -132,6 +132,8 @@ export class SavedFiles {
       },
       recover: async (options) => {
         const recovery = await state.recover(options);
+        const reason = recovery.kind === "refused" ? recovery.defect.reason : "";
+        if (/Entry .* does not exist/.test(reason)) world.violate(`a save is damaged: ${reason}`);
         if (recovery.kind !== "recovered" || !isHeld(leadership)) return recovery;
         const own = term = begin();
         options.signal.addEventListener("abort", () => {

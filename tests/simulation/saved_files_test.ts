@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
+import { partsOf } from "../../src/state/files/archive.ts";
+import { readManifest } from "../../src/state/files/archive_reader.ts";
+import { StateReader } from "../../src/state/state_reader.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
-import type { Master } from "./master.ts";
 import { expectLeader, expectRecovery } from "./recovery.ts";
 import { LONG_MS, scenario, SESSION_MS } from "./scenario.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { servedShare } from "./clients.ts";
+import { type Master, NAMESPACE } from "./master.ts";
 
 const FILES = { masterCount: 2, hasFiles: true };
 
@@ -140,4 +143,47 @@ scenario(
     assert.equal(servedShare(cluster), 1);
   },
   { ...FILES, addressCount: 2 },
+);
+
+scenario(
+  "changes that a master has left behind do not keep a dead link in service",
+  async (cluster, world, { a, b }) => {
+    cluster.files!.failsUntil.set(a.host, world.now + 4 * LONG_MS);
+    await world.run(4 * LONG_MS - 1);
+    a.kill();
+    assert.ok(await world.run(LONG_MS, () => b.isLeading));
+    cluster.boot(a.host);
+    await world.run(LONG_MS);
+    b.host.kernel.cutLink(cluster.ips[1]!, Infinity);
+    await world.run(LONG_MS);
+    assert.equal(servedShare(cluster), 1);
+  },
+  { ...FILES, addressCount: 2 },
+);
+
+scenario(
+  "a slow save that outlasts a restart of the command stays complete",
+  async (cluster, world, { a }) => {
+    breakCommand(a, { kind: "cannot-start" });
+    // Only a master that is not published yet restores its files before each restart.
+    await world.run(LONG_MS);
+    a.kill();
+    cluster.boot(a.host);
+    const missing = new Set<string>();
+    let checks = 0;
+    for (let delayMs = 2000; delayMs < 5000; delayMs += 20) {
+      a.host.storageOutage = { until: Infinity, delayMs, isAway: false };
+      cluster.operate("check of the save", async (zk, signal) => {
+        const reader = new StateReader({ zk, namespace: NAMESPACE, storage: cluster.storage });
+        const parts = partsOf(await readManifest(reader, { signal }));
+        for (const { name } of (await reader.list({ signal })).entries) parts.delete(name);
+        for (const name of parts) missing.add(name);
+        return `${++checks}`;
+      });
+      await world.run(SESSION_MS);
+    }
+    assert.ok(checks > 100);
+    assert.deepEqual([...missing], []);
+  },
+  { ...FILES, masterCount: 1 },
 );

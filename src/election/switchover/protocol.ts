@@ -1,5 +1,5 @@
 import type { Candidate } from "../candidates.ts";
-import { MOVE_CAUSES } from "../fitness.ts";
+import { isDefectCause } from "../fitness.ts";
 import type { SwitchoverRequest } from "./documents.ts";
 
 /** The state of a requested switchover in ZooKeeper. */
@@ -42,8 +42,7 @@ export function mustStepAside(participant: string, { request, queue }: Switchove
 
 /** Whether the leader may still cancel this switchover, because neither a fault nor an operator insists on it. */
 export function isPlanned({ cause, isForced }: SwitchoverRequest): boolean {
-  const isFault = cause !== "failback" && MOVE_CAUSES.some((automatic) => automatic === cause);
-  return !isForced && !isFault;
+  return !isForced && !isDefectCause(cause);
 }
 
 /** Whether this switchover is still requested, and its target still in the queue. */

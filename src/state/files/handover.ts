@@ -2,7 +2,7 @@ import { type Acl, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import type { Leadership } from "../../election/leadership.ts";
 import { findMaintenance, readMaintenance } from "../../election/maintenance.ts";
-import { decodeRequest } from "../../election/switchover/documents.ts";
+import { decodeRequest, type SwitchoverRequest } from "../../election/switchover/documents.ts";
 import { type Fence, writeFenced } from "../fence.ts";
 import { readRoot } from "../identity.ts";
 import { stateLayout } from "../layout.ts";
@@ -68,7 +68,7 @@ export class Handover {
   }
 
   /** The switchover that is in progress. */
-  async switchover(options: { signal: AbortSignal }): Promise<{ isForced?: boolean } | undefined> {
+  async switchover(options: { signal: AbortSignal }): Promise<SwitchoverRequest | undefined> {
     const { zk, namespace } = this.#options;
     const node = await readRoot(zk, electionLayout(namespace).switchover.request, options);
     return node && decodeRequest(node.data);

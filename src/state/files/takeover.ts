@@ -1,5 +1,6 @@
 import { discard } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { isPlanned } from "../../election/switchover/protocol.ts";
 import type { StateReader } from "../state_reader.ts";
 import { idOf, type Manifest, partsOf, type SavedFile } from "./archive.ts";
 import { ignoreDamage, readManifest, readSavedFiles } from "./archive_reader.ts";
@@ -192,7 +193,7 @@ async function restore(
       !await wouldLoseContent(files, saved.get(path.name)!, fileOptions)
     ) continue;
     const switchover = await handover.switchover(options);
-    if (switchover && !switchover.isForced) throw new NewerFilesError(originalsText(path));
+    if (switchover && isPlanned(switchover)) throw new NewerFilesError(originalsText(path));
     logger.warn("replacing files that were never saved", { path: path.path, backupDir });
     kind = "originals";
   }
