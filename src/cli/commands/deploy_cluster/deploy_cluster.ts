@@ -46,7 +46,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
     });
     if (hasSwitched) {
       output.print(
-        "Running daemons keep their version until you restart them with bin/rolling-restart.sh. " +
+        "Running daemons keep their version until you restart them with masterd rolling-restart. " +
           "For changes of the configuration, try masterd reload.",
       );
     }
