@@ -39,11 +39,15 @@ export type Survey = Pick<ClusterSnapshot, "masters" | "servers" | "workers" | "
 export function masterSnapshot(view: MasterView): ClusterSnapshot {
   const { own } = view;
   const leader = knownLeader(view);
+  const election = electionOf(view);
+  // Just after it has connected, a master knows no leader only because it has not read anything yet.
+  const isUnread = election.kind === "seen" && leader === undefined &&
+    view.candidates === undefined;
   return {
     ...view.survey,
     clusterId: own.clusterId,
     mode: own.connection.kind === "none" ? "none" : "zookeeper",
-    election: electionOf(view),
+    election: isUnread ? { ...election, kind: "unreachable", cause: "connecting" } : election,
     masters: mastersOf(view, leader),
   };
 }

@@ -151,3 +151,14 @@ Deno.test("parsePlace() splits host and port, and rejects invalid ones", () => {
   ] as const;
   for (const [text, place] of cases) assert.deepEqual(parsePlace(text), place, text);
 });
+
+Deno.test("masterSnapshot() reports no outage before the election was read", () => {
+  const { service, verdict } = documentOf(viewOfStandby({
+    own: own(standby({ leader: null })),
+    leader: undefined,
+    candidates: undefined,
+    leaderAnswer: { kind: "unasked" },
+  }));
+  assert.equal(service?.state, "unknown");
+  assert.notEqual(verdict.name, "no-leader");
+});
