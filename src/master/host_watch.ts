@@ -61,14 +61,15 @@ export class HostWatch {
   }
 
   /** A takeover writes the session file and the token of the command. Nothing else waits for a disk. */
-  get defect(): DefectText | undefined {
-    const problems = this.#directories.map(({ problem }) => problem);
-    const problem = problems.find((problem) => problem?.resource === "run-directory");
+  get defect(): DefectText & { workedAt: number } | undefined {
+    const { problem, workedAt = 0 } =
+      this.#directories.find(({ problem }) => problem?.resource === "run-directory") ?? {};
     if (problem === undefined) return undefined;
     const { name, detail } = problem;
     return {
       reason: `it cannot write to its run directory ${name}: ${detail}`,
       advice: "Repair that file system; the master notices that by itself",
+      workedAt,
     };
   }
 
@@ -146,6 +147,8 @@ export class HostWatch {
 
 /** Writes to one directory again and again. A check that hangs is not repeated. */
 class DirectoryWatch {
+  /** The end of the last check that found no trouble. */
+  workedAt = -Infinity;
   readonly #resource: HostProblem["resource"];
   readonly #path: string;
   #trouble: Trouble | undefined;
@@ -169,6 +172,7 @@ class DirectoryWatch {
       const check = checkNearest(this.#path);
       try {
         this.#trouble = this.#judge(await abortable(check, signal));
+        if (this.#trouble === undefined) this.workedAt = monotonicNow();
       } catch (error) {
         // A check must not outlast its master, unless the disk hangs.
         const timeoutMs = Math.max(0, this.#busySince + DISK_LIMIT_MS - monotonicNow());

@@ -1,4 +1,5 @@
 import type { Role } from "../api/status.ts";
+import { monotonicNow } from "../base/clock.ts";
 import type { Defect } from "../election/fitness.ts";
 import { isHeld, type Leadership } from "../election/leadership.ts";
 
@@ -28,6 +29,7 @@ export type Phase =
 export class MasterRole {
   readonly #onChange: () => void;
   #phase: Phase = { kind: "starting" };
+  #enteredAt = 0;
 
   constructor(onChange: () => void) {
     this.#onChange = onChange;
@@ -35,6 +37,11 @@ export class MasterRole {
 
   get phase(): Phase {
     return this.#phase;
+  }
+
+  /** When this master was elected; undefined once it is published. */
+  get electedAt(): number | undefined {
+    return this.#phase.kind === "elected" ? this.#enteredAt : undefined;
   }
 
   get term(): Term | undefined {
@@ -50,6 +57,7 @@ export class MasterRole {
   enter(phase: Phase): void {
     if (this.#phase.kind === "stopping") return;
     this.#phase = phase;
+    this.#enteredAt = monotonicNow();
     // An elected master is still reported as a standby, and its clients are waiting.
     if (phase.kind !== "elected") this.#onChange();
   }

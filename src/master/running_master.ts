@@ -113,6 +113,7 @@ export class RunningMaster implements Running {
   get reports(): Running["reports"] {
     const { services, command, virtualIps, watchdog, state } = this.components;
     return {
+      electedAt: this.#master.role.electedAt,
       command: command?.report,
       address: virtualIps?.defect,
       watchdog: watchdog?.problem,

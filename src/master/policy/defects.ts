@@ -8,11 +8,13 @@ export type DefectText = Required<Pick<Defect, "reason" | "advice">>;
 /** What the parts of a master report. A part that is not configured, or has no problem, is absent. */
 export interface Reports {
   isElected: boolean;
+  /** Only until it is published. */
+  electedAt?: number;
   command?: CommandReport;
   hostCheck?: HostCheckStatus;
   address?: Defect;
   watchdog?: DefectText;
-  runDirectory?: DefectText;
+  runDirectory?: DefectText & { workedAt: number };
   requiredFile?: DefectText;
   /** Why it could not read the state or restore the files that the command needs. */
   storage?: string;
@@ -41,17 +43,27 @@ const REASONS = {
 
 /** All defects of a master. Causes precede their effects, because the status shows the first of equals. */
 export function defectsOf(reports: Reports): Defect[] {
-  const { isElected, command } = reports;
+  const { isElected, electedAt = -Infinity, command, runDirectory } = reports;
   const failure = command && commandDefect(command, isElected);
   // What would only hinder a takeover is no reason to stop a service that runs, but it can explain a failure.
   const hindering = isElected && !failure
     ? []
     : takeoverDefects(reports).map((defect) => ({ ...defect, isPending: isElected }));
+  // After an outage of ZooKeeper, such a master can be the first to return. Its start would hang until ready-timeout.
+  const electedWithoutDisk = runDirectory && runDirectory.workedAt < electedAt
+    ? diskDefect(runDirectory)
+    : undefined;
   const unfenced: Defect | undefined = reports.watchdog &&
     { level: "barred", cause: "host", ...reports.watchdog };
-  return [unfenced, ...hindering, addressDefect(reports), failure, checkDefect(reports)].filter((
-    one,
-  ) => one !== undefined);
+  return [
+    unfenced,
+    electedWithoutDisk,
+    ...hindering,
+    addressDefect(reports),
+    failure,
+    checkDefect(reports),
+  ]
+    .filter((one) => one !== undefined);
 }
 
 export function isCommandReady(state: CommandState | undefined): boolean {
@@ -60,7 +72,7 @@ export function isCommandReady(state: CommandState | undefined): boolean {
 
 function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports): Defect[] {
   const defects: Defect[] = [];
-  if (runDirectory) defects.push({ level: "down", cause: "host", ...runDirectory });
+  if (runDirectory) defects.push(diskDefect(runDirectory));
   // The command or its hook may create the file.
   if (requiredFile) {
     defects.push({ level: "down", cause: "command", isSuspect: true, ...requiredFile });
@@ -70,6 +82,10 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
     defects.push({ level: "down", cause: "storage", code: "state-access", reason: storage });
   }
   return defects;
+}
+
+function diskDefect({ reason, advice }: DefectText): Defect {
+  return { level: "down", cause: "host", reason, advice };
 }
 
 /** An address that no master can add must not move leadership in a tight loop, so the masters take turns. */

@@ -145,8 +145,16 @@ const DETAILS: Record<string, [Situation, string]> = {
   }, "wait 30000"],
   "a reload ends the command": [{ command: { ...CRASHES, isReloading: true } }, "stay"],
   "a leader that serves loses its run directory": [
-    { runDirectory: { reason: "full", advice: "" } },
+    { runDirectory: { reason: "full", advice: "", workedAt: 1 } },
     "stay",
+  ],
+  "a leader loses its run directory during the start of its command": [
+    { runDirectory: { reason: "hangs", advice: "", workedAt: 3 }, electedAt: 2 },
+    "stay",
+  ],
+  "a master is elected without its run directory": [
+    { runDirectory: { reason: "hangs", advice: "", workedAt: 1 }, electedAt: 2 },
+    "give-up",
   ],
   "the better standby is not next yet": [{
     command: CRASHES,
