@@ -146,7 +146,8 @@ function leadershipOf(past: PastLeadership): Facts["leadership"] {
 }
 
 async function receive(cluster: Cluster, request: Request): Promise<Response> {
-  const { reportedBy, event, leader, severity, message, summary, service } = await request.json();
+  const { at, reportedBy, event, leader, severity, message, summary, service } = await request
+    .json();
   const isAccepted = !has(cluster, ["receiver_down"]);
   cluster.record.add("notification", {
     host: hostOf(reportedBy)!,
@@ -155,6 +156,7 @@ async function receive(cluster: Cluster, request: Request): Promise<Response> {
     severity,
     message,
     service: service?.state,
+    createdAt: Date.parse(at),
     isAccepted,
     isFromEarlierRelease: summary === undefined,
   });
