@@ -57,6 +57,8 @@ const Upgrade = v.object({
   savepoint: v.optional(v.string()),
   /** When the savepoint was taken. */
   savepointMs: orAbsent(v.number()),
+  /** The settings that the previous job was submitted with. */
+  settings: orAbsent(v.record(v.string(), v.string())),
   /** Why the new job has failed. */
   cause: orAbsent(Printable),
 });
@@ -163,7 +165,7 @@ export function mergedEnd(first: ApplicationEnd | undefined, next: ApplicationEn
   if (first === undefined) return next;
   if (first.outcome === "finished" && next.outcome !== "finished") return first;
   if (first.outcome === "ended" && next.outcome === "finished") return next;
-  const isNewer = (next.restorePoint?.number ?? 0) >= (first.restorePoint?.number ?? 0);
+  const isNewer = (next.restorePoint?.number ?? -1) >= (first.restorePoint?.number ?? 0);
   return {
     outcome: first.outcome === "ended" || next.outcome === "failed" ? next.outcome : first.outcome,
     time: first.time,

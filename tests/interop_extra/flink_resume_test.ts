@@ -34,24 +34,28 @@ Deno.test("an application with remote checkpoints never goes back beyond its las
     const refuses = async (args: string, cause: RegExp) =>
       assert.match(await cluster.masterd(`job upgrade ${args}`, { code: 1 }), cause);
     await refuses("", /Set state.changelog.enabled to false.*Nothing was changed/);
-    await cluster.configure((text) => text.replace("state.changelog.enabled: true\n", ""));
-    await refuses("", /The running job uses the changelog/);
-    await cluster.configure(["state.changelog.enabled: false"]);
+    await cluster.configure((text) =>
+      text.replace("changelog.enabled: true", "changelog.enabled: false")
+    );
     await refuses(`-- --job-classname Job ${file}`, /main class Job\. Nothing was changed/);
     await cluster.run("head -c 1000 lib/ending-job.jar >/tmp/ending-job.jar");
     await refuses("--jar /tmp/ending-job.jar", /is incomplete\. Nothing was changed/);
     assert.deepEqual(firstRecords(), [0]);
   });
-  await test.step("an upgrade that lacks slots goes back", async () => {
+  await test.step("an upgrade that lacks slots goes back, also to the former settings", async () => {
+    const setParallelism = (number: number) =>
+      cluster.configure((text) => text.replace(/^( +default:) \d$/m, `$1 ${number}`));
+    await setParallelism(2);
     await cluster.settled();
     assert.match(
       // One of its two tasks runs, and must not write to the same file.
-      await cluster.masterd(`job upgrade --timeout 120 -- -Dparallelism.default=2 ${job}.other`, {
+      await cluster.masterd(`job upgrade --timeout 120 -- ${job}.other`, {
         code: 1,
       }),
       /previous job runs again.*slots are missing/,
     );
     await until(firstRecords, (records) => records.at(-1)! > 0, LIMITS);
+    await setParallelism(1);
   });
   await test.step("it is upgraded, loses its leader's host, fails, and is resumed", async () => {
     await cluster.resumesAfter(() => cluster.masterd(`job upgrade -- ${job} fixed-delay`));

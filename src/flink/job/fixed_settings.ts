@@ -17,20 +17,49 @@ const ALWAYS_FIXED = [
   /^execution\.checkpointing\.(?:interval|timeout|min-pause|mode|max-concurrent|tolerable|externalized|(?:un)?aligned)/,
 ];
 
+export const CHANGELOG_KEY = /^state\.(?:backend\.)?changelog\.enabled$/;
+
+/** An option cannot unset a key. These defaults are the same in all versions of Flink. */
+const DEFAULTS: Readonly<Record<string, string>> = {
+  "parallelism.default": "1",
+  "pipeline.max-parallelism": "-1",
+  "execution.runtime-mode": "STREAMING",
+};
+
 /** A job that was submitted without the key `type` uses the cluster's current values of all these `keys`. */
 const FIXED_WITH_TYPE = [
   { type: /^restart-strategy(?:\.type)?$/, keys: /^restart-strategy\b/ },
   { type: /^state\.backend(?:\.type)?$/, keys: /^state\.backend(?:\.type)?$/ },
+  { type: CHANGELOG_KEY, keys: CHANGELOG_KEY },
 ];
 
 /** The settings that the job would keep if it were submitted now. */
 export function fixedSettings(
-  { program }: Application,
+  { program, arguments: args = program?.arguments }: Application,
   flink: FlinkInstallation,
 ): Record<string, string> {
-  const { values } = withArguments(flink, program?.arguments);
+  const { values } = withArguments(flink, args);
   const submitted = [...values.keys()];
   return Object.fromEntries([...values].filter(([key]) => isFixed(key, submitted)));
+}
+
+/**
+ * The options that give a job its former settings, and the changed keys for which there is none. The changelog stays
+ * off, because the job could not start from a savepoint with it.
+ */
+export function formerSettings(
+  former: Readonly<Record<string, string>>,
+  current: Readonly<Record<string, string>>,
+): { options: string[]; remaining: string[] } {
+  const keys = Object.keys({ ...former, ...current });
+  const wanted = { ...DEFAULTS, ...former };
+  const changed = keys.filter((key) =>
+    isFixed(key, keys) && !CHANGELOG_KEY.test(key) && wanted[key] !== current[key]
+  );
+  return {
+    options: changed.filter((key) => key in wanted).map((key) => `-D${key}=${wanted[key]}`),
+    remaining: changed.filter((key) => !(key in wanted)),
+  };
 }
 
 /** A warning about the changes that the recovered job ignores. Releases before 0.3.0 have recorded no settings. */

@@ -17,6 +17,8 @@ export type LastState =
   /** The job has certainly completed no checkpoint or savepoint. */
   | { kind: "origin" }
   | { kind: "found"; point: RestorePoint }
+  /** The job has finished or was stopped, and no savepoint of a stop was found. */
+  | { kind: "finished" }
   /** `seen` is the newest state that is known. Flink may have deleted it. */
   | { kind: "unknown"; hasCheckpoint: boolean; seen?: RestorePoint; directory?: string };
 
@@ -40,15 +42,19 @@ export function lastStateOf(application: Application, evidence: Evidence): LastS
   const reached = Math.max(completed, final ?? 0, stopNumber);
 
   // Flink deletes the checkpoints of a job that has finished, and the savepoint of a stop has committed output.
-  const point = hasFinished || stopNumber > (final ?? completed)
+  const isStopped = hasFinished || stopNumber > (final ?? completed);
+  const point = isStopped
     ? stored.find(({ number }) => number === stopNumber && number === reached)
     : lastOfUnfinished(application, evidence, { final, reached });
   if (point) return found(point);
   const isRecordValid = !hasFinished || end?.outcome === "finished";
-  if (recorded?.isFinal && isRecordValid && recorded.number >= reached) return found(recorded);
+  if (recorded?.isFinal && isRecordValid && recorded.number >= reached) {
+    return recorded.path === application.origin ? { kind: "origin" } : found(recorded);
+  }
 
+  if (isStopped) return { kind: "finished" };
   const hasCheckpoint = Math.max(reached, savepointNumber, highest(known)) > 0;
-  if (final === 0 && !hasCheckpoint && !hasFinished) return { kind: "origin" };
+  if (final === 0 && !hasCheckpoint) return { kind: "origin" };
   const seen = [...known, checkpointOf(completed, application, evidence) ?? []].flat()
     .sort((one, other) => other.number - one.number)[0];
   return { kind: "unknown", hasCheckpoint, seen, directory };
@@ -92,6 +98,8 @@ function lastOfUnfinished(
     return stored.find(({ number }) => number === savepointNumber && number > final) ??
       checkpointOf(final, application, evidence);
   }
+  // With an ID that the operator has chosen, the directory can have the files of an earlier start.
+  if (application.jobId !== application.id) return undefined;
   // A savepoint alone proves nothing: Flink may have deleted all checkpoints that have followed it.
   if (!stored.some((one) => isCheckpoint(one) && one.number >= reached)) return undefined;
   return stored.find(({ number }) => number === highest(stored));

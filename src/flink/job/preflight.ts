@@ -1,9 +1,10 @@
 /** Refuses the arguments and settings with which a job could not start from its state, while nothing is stopped yet. */
 import { shortText } from "../../base/text/printable.ts";
-import type { Program } from "../application.ts";
+import type { Application, Program } from "../application.ts";
 import { refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
 import { flinkOptions, optionValues, withArguments } from "./arguments.ts";
+import { CHANGELOG_KEY } from "./fixed_settings.ts";
 import { namedJars } from "./jars.ts";
 
 /** The second one is the older name. */
@@ -23,10 +24,17 @@ export function requireRestorable(program: Program, flink: FlinkInstallation): v
 
 /** Refuses to stop a job that a rollback could not start again. Its code can have turned the changelog on, too. */
 export function requireWayBack(
-  running: Program,
+  { program, settings }: Application,
   { flink, hasChangelog }: { flink: FlinkInstallation; hasChangelog: boolean },
 ): void {
-  if (!(changelogSetting(running, flink)?.isOn ?? hasChangelog)) return;
+  const now = changelogSetting(program!, flink);
+  // 0.2.0 has recorded no settings. There, a key that says false is taken to have been true.
+  const wasConfigured = settings
+    ? Object.entries(settings).some(([key, value]) =>
+      CHANGELOG_KEY.test(key) && /^true$/i.test(value)
+    )
+    : now !== undefined;
+  if (!now?.isOn && (!hasChangelog || wasConfigured)) return;
   throw refusal(
     `${NO_CHANGELOG}. The running job uses the changelog, so a failed upgrade could not go back to it. ` +
       "To upgrade to a job without the changelog anyway, run masterd stop-cluster first",

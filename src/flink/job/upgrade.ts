@@ -26,10 +26,12 @@ import {
 import { incomplete, refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
 import type { JobControl } from "./control.ts";
+import { fixedSettings, formerSettings } from "./fixed_settings.ts";
 import type { ApplicationHosts, JarFile } from "./hosts.ts";
 import { type LastState, lastStateOf } from "./last_state.ts";
 import { requireRestorable, requireUsableArguments, requireWayBack } from "./preflight.ts";
 import type { ApplicationStore } from "./store.ts";
+import { stateDirectories } from "./traces.ts";
 
 export interface JobAccess {
   flink: FlinkInstallation;
@@ -49,9 +51,11 @@ export interface JobRequest {
 }
 
 type Upgrading = Application & { upgrade: Upgrade };
-type Origin = Pick<RestorePoint, "path" | "timeMs">;
+type Origin = Partial<RestorePoint> & { path: string };
 type Options = JobAccess & JobRequest;
 
+const START_WITHOUT_STATE =
+  "To start without state, run masterd start-cluster --application -- ARGUMENTS";
 const DAY_MS = 86_400_000;
 
 /** A step that ends the upgrade without success returns the error. One that throws can be repeated. */
@@ -108,13 +112,20 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
     program = upgrade.from;
   }
   requireRestorable(program, access.flink);
-  await store.update(application, { end: application.end ?? endedNow("ended") });
+  // The next steps remove the evidence, and the command may have to be repeated.
+  const restorePoint = from
+    ? application.end?.restorePoint
+    : { number: 0, ...origin, isFinal: true };
+  await store.update(application, {
+    end: { ...application.end ?? endedNow("ended"), restorePoint },
+  });
   await control.stopDaemons();
   if (upgrade) await hosts.install(program, upgrade.to);
-  const next = newApplication(
+  let next = newApplication(
     program.jars ? program : await hosts.program(program.arguments),
     origin.path,
   );
+  if (program === upgrade?.from) next = withFormerSettings(next, upgrade, access);
   await store.forgetJob(application);
   await store.replace(application, { ...next, originMs: origin.timeMs });
   output.print(
@@ -145,7 +156,7 @@ async function begin(application: Application, options: Options): Promise<void> 
   requireUsableArguments({ from, to }, flink);
   requireRestorable(to, flink);
   if (!isEnded) {
-    requireWayBack(from, { flink, hasChangelog: await control.hasChangelog(application) });
+    requireWayBack(application, { flink, hasChangelog: await control.hasChangelog(application) });
   }
   const path = Object.keys(to.jars).find((path) => to.jars[path] === jar?.sum);
   if (jar) output.print(`Staging ${jar.file} on all hosts, to replace ${path}.`);
@@ -161,6 +172,7 @@ async function begin(application: Application, options: Options): Promise<void> 
       id: randomId(),
       from,
       to,
+      settings: application.settings,
       ...origin && asSavepoint(origin),
     },
   });
@@ -208,8 +220,9 @@ async function stopOldJob(application: Upgrading, options: Options): Promise<Err
 
 async function install(
   application: Upgrading,
-  { store, hosts, control, output }: Options,
+  options: Options,
 ): Promise<void> {
+  const { store, hosts, control, output } = options;
   const { upgrade } = application;
   const isBack = upgrade.step === "reverting";
   const [program, other] = isBack ? [upgrade.from, upgrade.to] : [upgrade.to, upgrade.from];
@@ -218,11 +231,36 @@ async function install(
   // It also proves that the lock is still held.
   await store.forgetJob(application);
   await hosts.install(program, other);
+  const next = newApplication(program, upgrade.savepoint);
   await store.replace(application, {
-    ...newApplication(program, upgrade.savepoint),
+    ...isBack ? withFormerSettings(next, upgrade, options) : next,
     originMs: upgrade.savepointMs,
     upgrade: { ...upgrade, step: isBack ? "restarting" : "starting" },
   });
+}
+
+/** A changed configuration may be why the new job has failed. The options apply to this start only. */
+function withFormerSettings(
+  next: Application,
+  { settings }: Upgrade,
+  { flink, output }: JobAccess,
+): Application {
+  if (settings === undefined) return next;
+  const { options, remaining } = formerSettings(settings, fixedSettings(next, flink));
+  if (options.length > 0) {
+    output.print(
+      `The configuration has changed, so the previous job gets ${shown(options.join(" "))}.`,
+    );
+  }
+  if (remaining.length > 0) {
+    output.printError(
+      `masterd: warning: the previous job also gets the new settings ${
+        shown(remaining.join(", "))
+      }. ` +
+        "If it fails, remove them from the configuration, and run masterd stop-cluster and masterd job resume",
+    );
+  }
+  return { ...next, arguments: [...options, ...next.arguments!] };
 }
 
 async function startNewJob(application: Upgrading, options: Options): Promise<Error | void> {
@@ -315,14 +353,14 @@ async function chooseOrigin(application: Application, options: Options): Promise
   const { jobId, end, progress, origin, originMs } = application;
   const left = end?.restorePoint ?? progress?.checkpoint;
   const known = [left, { path: origin, timeMs: originMs }].find((one) => one?.path === from);
-  const { path, timeMs } = from
+  const chosen = from
     ? { path: from, timeMs: known?.timeMs }
     : await lastState(application, options);
-  const writtenMs = await hosts.requireState(path);
+  const writtenMs = await hosts.requireState(chosen.path);
   if (from && left?.path && left.path !== from) {
     output.print(`The newest known state of job ${jobId} is ${shown(left.path)}.`);
   }
-  return { path, timeMs: timeMs ?? writtenMs };
+  return { ...chosen, timeMs: chosen.timeMs ?? writtenMs };
 }
 
 async function lastState(application: Application, access: JobAccess): Promise<Origin> {
@@ -335,11 +373,22 @@ async function lastState(application: Application, access: JobAccess): Promise<O
   if (state.kind === "found") return state.point;
   const start = origin ? { path: origin, timeMs: originMs } : undefined;
   if (state.kind === "origin" && start) return start;
-  const { directory, seen = start } = state.kind === "unknown" ? state : {};
+  const notFound =
+    `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. `;
+  if (state.kind === "origin") {
+    throw refusal(`${notFound}It has completed none. ${START_WITHOUT_STATE}`);
+  }
+  const { savepoints } = stateDirectories(application, access.flink);
+  const ofStop =
+    `If it was stopped with a savepoint, look for the newest savepoint-${jobId.slice(0, 6)}-* ` +
+    `in ${
+      shown(savepoints)
+    } or in the directory that you gave to bin/flink stop, and name it with --from. `;
+  if (state.kind === "finished") throw refusal(notFound + ofStop + START_WITHOUT_STATE);
+  const { directory, seen = start } = state;
   throw refusal(
-    `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. ` +
-      "Look for the savepoint with which the job was stopped, or else for the highest chk-NUMBER with a file _metadata " +
-      `in ${shown(directory ?? "its directory for checkpoints")}, and name it with --from` +
+    `${notFound}${ofStop}Otherwise take the highest chk-NUMBER with a file _metadata ` +
+      `in ${shown(directory ?? "its directory for checkpoints")}` +
       (seen?.path
         ? `. The newest known state is ${shown(seen.path)}, which may be outdated or deleted. ${
           ageOf(seen.timeMs)

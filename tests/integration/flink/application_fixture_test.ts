@@ -27,7 +27,7 @@ const WITH_PROGRESS =
   `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","origin":"s3://b/savepoint","originMs":1767323045000,
 "progress":{"wasSubmitted":true,"originNumber":5,"checkpoint":{"path":"s3://b/chk-6","number":6,"timeMs":1767323046000}},
 "end":{"outcome":"failed","time":"2026-01-02T03:04:08Z","restorePoint":{"path":"s3://b/chk-7","number":7,"timeMs":1767323047000,"isFinal":true}},
-"upgrade":{"step":"starting","id":"${ID}","savepoint":"s3://b/savepoint","savepointMs":1767323045000,"from":{"arguments":["a"]},"to":{"arguments":["b"]}}}`;
+"upgrade":{"step":"starting","id":"${ID}","savepoint":"s3://b/savepoint","savepointMs":1767323045000,"settings":{"parallelism.default":"2"},"from":{"arguments":["a"]},"to":{"arguments":["b"]}}}`;
 /** As 0.3.0 writes it. Never change this. */
 const WITH_SETTINGS =
   `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","settings":{"parallelism.default":"2"}}`;

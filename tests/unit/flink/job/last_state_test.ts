@@ -109,6 +109,10 @@ const CASES: [name: string, expected: string, Situation][] = [
     files: { "chk-9": 9, [SAVEPOINT]: 10, "chk-11": 11 },
   }],
   ["a savepoint has followed them", SAVEPOINT, { files: { "chk-9": 9, [SAVEPOINT]: 10 } }],
+  ["several starts can have had the ID", "unknown", {
+    id: "1",
+    files: { "chk-20": 20, "chk-50": 50 },
+  }],
   ["local storage has only a savepoint", "unknown", { files: { [SAVEPOINT]: 8 } }],
   ["local storage lacks a later checkpoint", "unknown", {
     files: { "chk-7": 7 },
@@ -118,10 +122,10 @@ const CASES: [name: string, expected: string, Situation][] = [
     files: { [SAVEPOINT]: 8 },
     logs: [[...STOPPED_8, ended("FINISHED")]],
   }],
-  ["the savepoint of a stop is elsewhere", "unknown", {
+  ["the savepoint of a stop is elsewhere", "finished", {
     logs: [[...completed(7), ...STOPPED_8, ended()]],
   }],
-  ["the job has finished", "unknown", { logs: [[...completed(7), ended("FINISHED")]] }],
+  ["the job has finished", "finished", { logs: [[...completed(7), ended("FINISHED")]] }],
 ];
 
 for (const [name, expected, situation] of CASES) {

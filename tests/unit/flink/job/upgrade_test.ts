@@ -173,7 +173,7 @@ Deno.test("resumeJob() needs an ended job and its last state", async () => {
     stopNumber: 7,
     hasFinished: true,
   };
-  await assert.rejects(resumeJob({}, cluster), /newest known state is \/old/);
+  await assert.rejects(resumeJob({}, cluster), /savepoint-\w{6}-\* in \S+masterd-savepoints/);
   cluster.world.ofFirst = {
     stored: [{ path: "/chk-7", number: 7, timeMs: Date.now() - 21.5 * 86_400_000 }],
   };
@@ -221,6 +221,36 @@ Deno.test("with the state changelog, neither an upgrade nor a resume starts a jo
   await cluster.store.update(cluster.first, { end: endedNow("failed") });
   await assert.rejects(resumeJob({ from: "/chk-7" }, cluster), /changelog.*Nothing was changed/);
   assert.deepEqual(cluster.runs(), []);
+});
+
+Deno.test("upgradeJob() tells a changelog of the job's code from one that was configured", async () => {
+  const cluster = await application({ settings: ["state.changelog.enabled: false"] });
+  cluster.control.hasChangelog = () => Promise.resolve(true);
+  await assert.rejects(upgradeJob({}, cluster), /could not go back/);
+  await cluster.store.update(cluster.first, { settings: { "state.changelog.enabled": "true" } });
+  await assert.rejects(upgradeJob(withJar(BROKEN), cluster), /previous job runs again/);
+  assert.equal(cluster.runs().at(-1), `${OLD} --fromSavepoint /savepoint one`);
+});
+
+Deno.test("a rollback gives the previous job its former settings", async () => {
+  const cluster = await application({ settings: ["parallelism.default: 2", "pipeline.name: b"] });
+  await cluster.store.update(cluster.first, { settings: { "pipeline.name": "a" } });
+  for (let round = 0; round < 2; round++) {
+    await assert.rejects(upgradeJob(withJar(BROKEN), cluster), /previous job runs again/);
+    const { arguments: args, program } = (await cluster.store.read())!;
+    assert.deepEqual(args!.slice(0, 2).sort(), ["-Dparallelism.default=1", "-Dpipeline.name=a"]);
+    assert.deepEqual(program!.arguments, ["one"]);
+  }
+});
+
+Deno.test("resumeJob() can be repeated after it has ended a job that was never submitted", async () => {
+  const cluster = await application();
+  cluster.world.isRunning = false;
+  await cluster.store.update(cluster.first, { origin: "/old", progress: { wasSubmitted: false } });
+  const control = { ...cluster.control, stopDaemons: () => Promise.reject(new Error("crash")) };
+  await assert.rejects(resumeJob({}, { ...cluster, control }), /crash/);
+  await resumeJob({}, cluster);
+  assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /old one`]);
 });
 
 Deno.test("recordProgress() writes only news, and never goes back", async () => {
