@@ -35,6 +35,8 @@ interface Selection {
 }
 
 const TIMEOUT_MS = 60_000;
+/** The wait for a missing file of a daemon. */
+const RESTORE = { timeoutMs: 2 * RESTORE_INTERVAL_MS, intervalMs: POLL_INTERVAL_MS };
 
 /** Reloads daemons of this host, regardless of how they were started. Those of other users are found only by root. */
 export async function reloadDaemons(
@@ -58,7 +60,7 @@ export async function reloadDaemons(
   const found = await poll(
     () => readRecords(pidDir, processes),
     (found) => expected.every(({ pid }) => found.has(pid)),
-    { timeoutMs: 2 * RESTORE_INTERVAL_MS, intervalMs: POLL_INTERVAL_MS, signal },
+    { ...RESTORE, signal },
   );
   const records = [...found.values()].filter(isSelected).sort((one, other) =>
     one.role.localeCompare(other.role) || one.pid - other.pid
@@ -111,7 +113,8 @@ async function requestReload(
   if (!await sendSignal(before, "SIGHUP")) return failed("this user may not signal the daemon");
   for (const deadline = monotonicNow() + TIMEOUT_MS; monotonicNow() < deadline;) {
     await delay(POLL_INTERVAL_MS, { signal });
-    const record = await readReloadFile(before.path);
+    // On FUSE and network file systems, a read can fail while the daemon replaces the file.
+    const record = await poll(() => readReloadFile(before.path), Boolean, { ...RESTORE, signal });
     if (record === undefined) return failed("the daemon is stopping");
     // A reload that had already begun may have read the old files.
     if (record.serial > before.serial && record.result) return record.result;
