@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { type Application, endedNow, newApplication } from "../../../../src/flink/application.ts";
 import { lastStateOf } from "../../../../src/flink/job/last_state.ts";
 import { describeEnd } from "../../../../src/flink/job/local_facts.ts";
-import { RETENTION } from "../../../../src/flink/settings.ts";
+import { RETENTION } from "../../../../src/flink/configured.ts";
 import { flinkWith, hostsOf } from "../installation.ts";
 
 const STARTED = { ...newApplication({ arguments: [] }, "/savepoint"), end: endedNow("failed") };
@@ -36,15 +36,15 @@ interface Situation extends Partial<Application> {
   logs?: string[][];
   /** With these, the storage is local. */
   files?: Record<string, number>;
-  settings?: string[];
+  configured?: string[];
   pointer?: number;
 }
 
-async function flinkAfter({ logs = [], files, settings = [] }: Situation) {
+async function flinkAfter({ logs = [], files, configured = [] }: Situation) {
   const flink = await flinkWith([
     `state.checkpoints.dir: ${files ? "file://HOME/my c" : "hdfs:///c/"}`,
     "state.savepoints.dir: HOME/my s",
-    ...settings,
+    ...configured,
   ]);
   for (const [index, messages] of logs.entries()) {
     await flink.write(
@@ -90,7 +90,7 @@ const CASES: [name: string, expected: string, Situation][] = [
   }],
   ["checkpoints are not retained", "unknown", {
     logs: [[RESTORED_9, ended()]],
-    settings: [`${RETENTION.key}: NO_EXTERNALIZED_CHECKPOINTS`],
+    configured: [`${RETENTION.key}: NO_EXTERNALIZED_CHECKPOINTS`],
   }],
   ["the job has failed before a checkpoint", "origin", { logs: [[...FROM_ORIGIN, ended()]] }],
   ["the origin could not be read", "origin", { logs: [[FROM_ORIGIN[0]!, ended()]] }],
