@@ -56,6 +56,8 @@ export interface Defect {
   isPending?: boolean;
   /** A standby cannot test it again. So a master that gives up because of it counts as `down` for a cool-down. */
   needsCoolDown?: boolean;
+  /** While this holds, a master that has given up knows that another takeover would fail, and stays barred. */
+  persists?: () => boolean;
   /** Although the level is `down`, another attempt may work. */
   isSuspect?: boolean;
   /** Why the leader does not end its turn for a master that is no better. */

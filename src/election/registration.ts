@@ -8,6 +8,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { readChildren } from "./candidates.ts";
+import { watchUntil } from "./watch_loop.ts";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 
 /** The registration of a master. */
@@ -53,6 +54,24 @@ export async function readRegistrations(
     };
     return [{ participant, ...member, owner: node.stat.ephemeralOwner, path: paths[index]! }];
   });
+}
+
+/** Waits for the next heartbeat of a master. Returns false if its session ends first. */
+export async function untilHeartbeat(
+  zk: ZooKeeper,
+  participant: string,
+  { parent, signal }: { parent: string; signal: AbortSignal },
+): Promise<boolean> {
+  // After a restart, the master's former session may still be registered, too.
+  const paths = (await readRegistrations(zk, parent, { signal }))
+    .filter((one) => one.participant === participant).map(({ path }) => path);
+  let first: (number | undefined)[] | undefined;
+  return await watchUntil(zk, async (round) => {
+    const stats = await Promise.all(paths.map((path) => zk.exists(path, round)));
+    const before = first ??= stats.map((stat) => stat?.version);
+    if (stats.some((stat, index) => stat && stat.version !== before[index])) return true;
+    return stats.some(Boolean) ? undefined : false;
+  }, { signal });
 }
 
 /** Encodes a registration as JSON. */

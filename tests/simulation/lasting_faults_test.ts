@@ -88,3 +88,26 @@ scenario(
   },
   { ...PAIR, isFailsafe: false },
 );
+
+scenario("masters without their storage wait for it", async (cluster, world, { a, b, c }) => {
+  for (const { host } of [b, c]) {
+    host.storageOutage = { until: world.now + 8 * LONG_MS, delayMs: 5000, isAway: true };
+  }
+  a.powerOff();
+  await expectBestService(cluster, [b, c], 8 * LONG_MS);
+  assert.ok(await world.run(LONG_MS, () => servedShare(cluster) === 1));
+}, { ...PAIR, masterCount: 3, requiresState: true });
+
+scenario("a turn does not pass to a host that has just died", async (cluster, world, { a, b }) => {
+  for (const master of [a, b]) breakCommand(master, { kind: "crashes" });
+  assert.ok(await world.run(LONG_MS, () => b.isPublished));
+  await world.run(8000);
+  a.powerOff();
+  await expectBestService(cluster, [b], LONG_MS);
+}, PAIR);
+
+scenario("a leader stays if the target of its move has died", async (cluster, _, { a, b }) => {
+  b.powerOff();
+  a.host.kernel.cutLink(IPS[1], Infinity);
+  await expectBestService(cluster, [a], 4 * LONG_MS);
+}, { ...PAIR, sessionTimeoutMs: 40_000, addressCount: 2 });

@@ -22,6 +22,7 @@ import {
   type Facts,
   PROBATION_MS,
 } from "./who_leads.ts";
+import { untilHeartbeat } from "../../election/registration.ts";
 import type { MasterRole, Term } from "../role.ts";
 import type { OwnFitness } from "./own_fitness.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
@@ -196,6 +197,7 @@ export class AutomaticMoves {
     });
     switch (decision.kind) {
       case "give-up":
+        if (decision.ifAlive && !await this.#confirmMove(observed, decision.ifAlive)) return;
         await this.#write(observed, decision.record)
           .catch((error) => logger.warn("cannot record the move", { error }));
         return observed.giveUp(decision.defect);
@@ -214,15 +216,31 @@ export class AutomaticMoves {
     if (typeof cluster === "object") await this.#forgetOldMoves(observed, cluster);
   }
 
-  async #endTurn(observed: Observed, { record }: { record: MoveRecord }): Promise<void> {
+  async #endTurn(
+    observed: Observed,
+    { record, ifAlive }: Decision & { kind: "end-turn" },
+  ): Promise<void> {
     const { saveFiles, fitness, logger } = this.#options;
     const problem = await saveFiles(observed.ended);
     if (problem !== undefined) return this.#stays(observed, problem);
+    if (ifAlive && !await this.#confirmMove(observed, ifAlive)) return;
     await this.#write(observed, record)
       .catch((error) => logger.warn("cannot record the move", { error }));
     // An operator may have restarted the command meanwhile.
     const defect = decisiveDefect(fitness.defects);
     if (defect?.level === "down" && !defect.keepsTurn) observed.giveUp(defect);
+  }
+
+  /** A dead host keeps its place in the queue until its session expires. Returns whether the move is still right. */
+  async #confirmMove({ leadership: { fence }, ended }: Term, target: string): Promise<boolean> {
+    const { layout, fitness } = this.#options;
+    const { zk } = fence!;
+    return await abandonAfter(
+      async (signal) =>
+        await untilHeartbeat(zk, target, { parent: layout.masters, signal }) &&
+        !await zk.exists(layout.pause, { signal }) && decisiveDefect(fitness.defects) !== undefined,
+      { act: `Waiting for a heartbeat of ${target}`, timeoutMs: REQUEST_LIMIT_MS, signal: ended },
+    );
   }
 
   async #clusterFacts(observed: Observed): Promise<Facts["cluster"]> {

@@ -50,8 +50,9 @@ export class OwnFitness implements FitnessSource {
       defects.unshift({ level: "barred", cause: "host", reason });
     }
     if (this.#failure) {
-      const { defect: { cause, code, awaits, reason, advice }, barredUntil } = this.#failure;
-      const isBarred = monotonicNow() < barredUntil;
+      const { defect: { cause, code, awaits, reason, advice, persists }, barredUntil } =
+        this.#failure;
+      const isBarred = monotonicNow() < barredUntil || persists?.();
       defects.push({
         level: isBarred ? "barred" : "down",
         isSuspect: true,
@@ -140,6 +141,7 @@ export class OwnFitness implements FitnessSource {
     const failure = this.#failure;
     if (failure === undefined) return;
     if (failure.nextStart?.aborted) this.#endCoolDown("an operator has started the program");
+    else if (failure.defect.persists?.()) return;
     else if (monotonicNow() >= failure.expiresAt && this.#triedAt === undefined) {
       this.#endCoolDown("its time is over");
     }

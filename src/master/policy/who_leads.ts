@@ -50,10 +50,10 @@ export type Decision =
   | { kind: "wait"; to: string; cause: MoveCause; inMs: number | null }
   /** It serves until the target is ready to take over, and leads again if the target fails. */
   | { kind: "switch-over"; to: string; cause: MoveCause; record: MoveRecord }
-  /** It stops, and the next in the queue takes over. */
-  | { kind: "give-up"; defect: Defect; record?: MoveRecord }
+  /** It stops, and the next in the queue takes over. With `ifAlive`, it first waits for a heartbeat of that standby. */
+  | { kind: "give-up"; defect: Defect; record?: MoveRecord; ifAlive?: string }
   /** Like `give-up`, but the next master is no better. So the leader stays unless it can save its files. */
-  | { kind: "end-turn"; defect: Defect; record: MoveRecord };
+  | { kind: "end-turn"; defect: Defect; record: MoveRecord; ifAlive?: string };
 
 /** How long a leader that serves waits before a move, by the number of recent moves. */
 export const DAMPING_MS = [0, 0, 10_000, 30_000, 90_000, 270_000, 600_000] as const;
@@ -88,7 +88,11 @@ export function decide(facts: Facts): Decision {
 }
 
 /** The leader serves nothing. It joins the queue behind its equals, so each of them gets a turn before its next one. */
-function whileDown({ participant }: Facts, cluster: ClusterFacts, defect: Defect): Decision {
+function whileDown(
+  { participant, isPublished }: Facts,
+  cluster: ClusterFacts,
+  defect: Defect,
+): Decision {
   const { standbys, sinceMoveMs, record: { moves, tried, attempts } } = cluster;
   const better = standbys.find(({ rank }) => rank > rankWith(defect));
   const target = better ?? standbys.find(({ rank }) => rank === RANKS.suspect);
@@ -108,7 +112,8 @@ function whileDown({ participant }: Facts, cluster: ClusterFacts, defect: Defect
     attempts,
     reason: `${participant}: ${defect.reason}`,
   };
-  return { kind: better ? "give-up" : "end-turn", defect, record };
+  if (better) return { kind: "give-up", defect, record };
+  return { kind: "end-turn", defect, record, ...isPublished && { ifAlive: target.participant } };
 }
 
 /** Each move interrupts what the leader serves, so it needs a better master, and repeated ones are damped. */
@@ -143,7 +148,7 @@ function whileServing(facts: Facts, cluster: ClusterFacts, defect?: Defect): Dec
     reason: defect ? `${participant}: ${defect.reason}` : `failback to ${move.to}`,
   };
   return defect && facts.isSwitchoverStuck
-    ? { kind: "give-up", defect, record }
+    ? { kind: "give-up", defect, record, ifAlive: move.to }
     : { kind: "switch-over", ...move, record };
 }
 

@@ -39,7 +39,7 @@ import {
 import { FormerLeader, type FormerLeaderOptions } from "./former_leader.ts";
 import { LeadershipToken } from "./leadership_token.ts";
 import { HOUSEKEEPING_TIMES, type HousekeepingTimes } from "../../state/service/housekeeping.ts";
-import { watchAsStandby } from "../../state/service/standby_watch.ts";
+import { untilStorageAnswers, watchAsStandby } from "../../state/service/standby_watch.ts";
 import { notLeading, StateApi } from "./state_api.ts";
 import type { Defect } from "../../election/fitness.ts";
 
@@ -120,6 +120,8 @@ export class StateService implements AsyncDisposable {
   /** The latest run of the command in this leadership. */
   #run = { startedAt: 0, isRestart: false };
   #hasLostLease = false;
+  /** Set from a refused takeover until the storage answers. */
+  #storageTest: Promise<void> | undefined;
 
   constructor(options: StateServiceOptions) {
     const { configuration: { state: { files } }, commandUser: owner, hostId, logger } = options;
@@ -235,7 +237,7 @@ export class StateService implements AsyncDisposable {
           outcome = await files.restore({ master: nameOf(address), signal });
         }
         if (outcome.kind === "interrupted") return outcome;
-        if (outcome.kind === "refused") return { kind: "refused", defect: defectOf(outcome) };
+        if (outcome.kind === "refused") return { kind: "refused", defect: this.#defectOf(outcome) };
         becomeReady();
         return { kind: "recovered", environment };
       },
@@ -252,7 +254,7 @@ export class StateService implements AsyncDisposable {
           previous,
           signal,
         });
-        return outcome.kind === "refused" ? defectOf(outcome) : undefined;
+        return outcome.kind === "refused" ? this.#defectOf(outcome) : undefined;
       },
       [Symbol.asyncDispose]: async () => {
         closed.abort(new Error("This leadership has ended"));
@@ -323,6 +325,7 @@ export class StateService implements AsyncDisposable {
     if (this.#nextToken.isPrepared) await this.#nextToken[Symbol.asyncDispose]();
     await writeRecords(this.#paths);
     this.#disks[Symbol.dispose]();
+    await this.#storageTest;
   }
 
   async #watchLeader(signal: AbortSignal): Promise<void> {
@@ -333,6 +336,18 @@ export class StateService implements AsyncDisposable {
     await formerLeader.watch(signal).finally(() =>
       heartbeatListeners?.delete(formerLeader.onHeartbeat)
     );
+  }
+
+  #defectOf({ reason, isHealthy, awaits }: RecoveryOutcome & { kind: "refused" }): Defect {
+    const code = awaits === undefined ? "storage" : "newer-files";
+    const defect = { level: "barred", cause: "storage", code, awaits, reason } as const;
+    if (isHealthy) return defect;
+    const { times = HOUSEKEEPING_TIMES } = this.#options;
+    const test = { openReader: (signal: AbortSignal) => this.#openReader(signal), times };
+    const onEnd = (): void => this.#storageTest = undefined;
+    // It rejects only when this master stops.
+    this.#storageTest ??= untilStorageAnswers(test, this.#stopping.signal).then(onEnd, onEnd);
+    return { ...defect, needsCoolDown: true, persists: () => this.#storageTest !== undefined };
   }
 
   #healthOf({ leaderSessionId }: Leadership): "failed" | "stable" | undefined {
@@ -441,11 +456,6 @@ export class StateService implements AsyncDisposable {
 
 function nameOf({ host, webuiPort: port }: LeaderAddress): string {
   return formatHostPort({ host, port });
-}
-
-function defectOf({ reason, isHealthy, awaits }: RecoveryOutcome & { kind: "refused" }): Defect {
-  const code = awaits === undefined ? "storage" : "newer-files";
-  return { level: "barred", cause: "storage", code, awaits, reason, needsCoolDown: !isHealthy };
 }
 
 function stateEnvironment(

@@ -51,6 +51,18 @@ export async function watchAsStandby(
   }
 }
 
+/** Returns when the storage gives any answer, or when ZooKeeper cannot tell where to ask. */
+export async function untilStorageAnswers(
+  { openReader, times }: Pick<StandbyWatchOptions, "openReader" | "times">,
+  signal: AbortSignal,
+): Promise<void> {
+  while (true) {
+    const result = await checkAccess(openReader, signal);
+    if (typeof result !== "object" || !result.isTimeout) return;
+    await delay(times.standbyRetryEveryMs, { signal });
+  }
+}
+
 type CheckResult =
   /** No leader has used its storage yet, or this master leads. */
   | "unused"
