@@ -9,11 +9,12 @@ silence_limit_s="${STAGE_SILENCE_S:-600}"
 passed=0
 failed=0
 stage_process=
+side_process=
 stage_log="$(mktemp)"
 failure_log="$(mktemp)"
-trap 'rm -f "${stage_log}" "${failure_log}"' EXIT
-trap 'stop_stage; exit 130' INT
-trap 'stop_stage; exit 143' TERM
+trap 'rm -f "${stage_log}" "${stage_log}.side" "${failure_log}"' EXIT
+trap 'stop_side_stages; stop_stage; exit 130' INT
+trap 'stop_side_stages; stop_stage; exit 143' TERM
 
 stage() { # NAME COMMAND...
   local name="$1" status=0 started="${EPOCHREALTIME/[.,]/}"
@@ -36,6 +37,26 @@ stage() { # NAME COMMAND...
   local elapsed_ms=$(((${EPOCHREALTIME/[.,]/} - started) / 1000))
   printf -- '-- %s: %s, %d.%03d s\n' "${name}" "$( ((status == 0)) && echo ok || echo FAILED)" \
     $((elapsed_ms / 1000)) $((elapsed_ms % 1000))
+}
+
+# Runs the stages of a function beside those that follow, until finish_side_stages. This is for stages that use one core.
+start_side_stages() { # FUNCTION
+  (
+    # They need their own counts, logs and traps.
+    # shellcheck source=/dev/null
+    source "${BASH_SOURCE[0]}"
+    "$1"
+    summary
+  ) >"${stage_log}.side" 2>&1 &
+  side_process=$!
+}
+
+finish_side_stages() { # NAME
+  local status=0
+  wait "${side_process}" || status=$?
+  side_process=
+  # shellcheck disable=SC2016
+  stage "$1" sh -c 'cat "$0"; exit "$1"' "${stage_log}.side" "${status}"
 }
 
 # Prints the output of the stage, and stops the stage if there is no progress.
@@ -106,6 +127,10 @@ summary() {
   cat "${failure_log}"
   printf '\n%d passed, %d failed\n' "${passed}" "${failed}"
   ((failed == 0))
+}
+
+stop_side_stages() {
+  [[ -z "${side_process}" ]] || kill "${side_process}" 2>/dev/null || true
 }
 
 stop_stage() {

@@ -65,15 +65,14 @@ unit_stage() {
   rm -r "${groups}"
 }
 
-types_and_unit_tests() {
+type_stage() {
   stage "types" "${deno}" check --quiet --frozen
-  unit_stage
 }
 
 source_stages() {
   stage "format" "${deno}" fmt --check
   stage "lint" "${deno}" lint
-  types_and_unit_tests
+  type_stage
 }
 
 # Runs tests that also run on Apache ZooKeeper. The arguments come first, because the test runner accepts no options
@@ -139,10 +138,12 @@ operation_stages() {
 }
 
 daemon_stages() {
-  local integration
+  local longest integration
+  # Deno would start the files of a directory after all files that are named.
+  mapfile -t longest < <(find tests/{faults,simulation,differential} -name '*_test.ts' | sort)
   mapfile -t integration < <(find tests/integration -name '*_test.ts' -not -path 'tests/integration/cli/*' | sort)
   # In parallel, the longest first, because most tests mostly wait for sessions to expire.
-  deno_tests "integration and fault tests" tests/{faults,simulation,differential} "${integration[@]}"
+  deno_tests "integration and fault tests" "${longest[@]}" "${integration[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
@@ -154,8 +155,10 @@ daemon_stages() {
 # The tools come first, so that a user who must install them need not wait for the other stages to learn that.
 all_stages() {
   local has_tools=1
+  start_side_stages source_stages
   tools_stage || has_tools=0
-  source_stages
+  unit_stage
+  finish_side_stages "format, lint and types"
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
   ((has_tools)) || return 0
   quick_start_stage
@@ -189,9 +192,9 @@ main() {
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
     --unit) deno_stage && unit_stage && summary ;;
-    --newest) deno_stage && types_and_unit_tests && summary ;;
+    --newest) deno_stage && type_stage && unit_stage && summary ;;
     --fast)
-      deno_stage && source_stages &&
+      deno_stage && source_stages && unit_stage &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && all_stages && summary ;;
