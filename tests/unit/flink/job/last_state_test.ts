@@ -3,7 +3,7 @@ import { basename } from "node:path";
 import { type Application, endedNow, newApplication } from "../../../../src/flink/application.ts";
 import { lastStateOf } from "../../../../src/flink/job/last_state.ts";
 import { describeEnd } from "../../../../src/flink/job/local_facts.ts";
-import { RETENTION } from "../../../../src/flink/configured.ts";
+import { RETENTION } from "../../../../src/flink/settings.ts";
 import { flinkWith, hostsOf } from "../installation.ts";
 
 const STARTED = { ...newApplication({ arguments: [] }, "/savepoint"), end: endedNow("failed") };
