@@ -35,7 +35,9 @@ for (const [settings, fitness, expected] of CASES) {
       master: {
         address: { host: "a" },
         fitness: { status: {}, ...fitness },
-        components: { services: { takeover: { request: () => undefined } } },
+        options: {
+          running: () => ({ components: { services: { takeover: { request: () => undefined } } } }),
+        },
       },
       audit: { record: (event: string) => events.push(event) },
       signal: new AbortController().signal,

@@ -14,7 +14,9 @@ Deno.test("findCandidates() knows exactly the listed commands and their options"
   for (const [name, { options }] of flatCommands(LISTED_COMMANDS)) {
     assert.deepEqual(
       (await candidates(`${name} -`)).words,
-      Object.keys(options).map((option) => `--${option}`),
+      Object.keys(options).filter((option) => !options[option]!.isRefused).map((option) =>
+        `--${option}`
+      ),
     );
   }
   assert.deepEqual((await candidates("guard -")).words, []);
