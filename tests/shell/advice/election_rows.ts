@@ -87,8 +87,14 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   {
     finding: "no-leader",
     isSlow: true,
-    cause: electSlowly,
+    cause: async (service) => {
+      // After half of this time, the finding would be slow-start.
+      await service.set("masterd.jobmanager.ready-timeout", "10 min");
+      await service.sh("masterd reload");
+      await electSlowly(service);
+    },
     follow: ["masterd reload", (service) => service.sh("rm slow")],
+    afterwards: (service) => service.revert("masterd reload"),
   },
   {
     finding: "rivals",
@@ -182,12 +188,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "no-quorum",
-    cause: (service) => service.sh("masterd stop-zookeeper-quorum"),
-    follow: ["masterd start-zookeeper-quorum"],
-  },
-  {
-    finding: "no-quorum",
-    when: "of a ZooKeeper that another installation runs",
+    when: "first of a ZooKeeper that another installation runs, then of its own",
     cause: async (service) => {
       await service.sh("masterd stop-zookeeper-quorum; sed -i /^server/d conf/zoo.cfg");
       await untilFindings(
@@ -195,10 +196,9 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
         (all) =>
           all.some(({ name, advice }) => name === "no-quorum" && commandsIn(advice!).length === 0),
       );
+      await service.sh("cp conf.original/zoo.cfg conf");
     },
-    follow: [
-      (service) => service.sh("cp conf.original/zoo.cfg conf; masterd start-zookeeper-quorum"),
-    ],
+    follow: ["masterd start-zookeeper-quorum"],
   },
   {
     finding: "connection-limit",
