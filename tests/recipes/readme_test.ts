@@ -78,7 +78,7 @@ async function readCommands(name: string): Promise<string[]> {
     .replace("host1 host2 host3", HOSTS.join(" "))
     // These hosts share the devices of the machine that runs the tests.
     .replace(" --watchdog", "")
-    // They have no systemd either. tests/packages/recipes.sh installs the units.
+    // They have no systemd either.
     .replace("./masterd install-units", "./masterd start-cluster --wait")
     .split(/(?<=^\.\/masterd start-cluster .*\n)/m);
 }
