@@ -36,7 +36,9 @@ export const APPLICATION_ENDED: Rule<FlinkSnapshot> = rule({
   sentence: ({ outcome, time, exception, restorePoint }) =>
     `The cluster has ended, because its job ${OUTCOMES[outcome]} at ${time}` +
     (exception ? ` (${exception})` : "") +
-    (restorePoint ? `; \`masterd job resume\` continues it from ${restorePoint.path}` : ""),
+    (restorePoint?.isFinal
+      ? `; \`masterd job resume\` continues it from ${restorePoint.path}`
+      : ""),
   advice: ({ outcome }, { application }) =>
     (outcome === "failed" || outcome === "ended" ? "`masterd logs` shows how it ended. " : "") +
     waysToContinue(application!.jobId),

@@ -118,8 +118,24 @@ async function replaceApplication(
     await store.forgetJob(previous);
   }
   await store.replace(previous, next);
-  const left = previous.end?.restorePoint?.path ?? previous.upgrade?.savepoint ?? previous.origin;
-  if (left) print(`The last application has left its state in ${shortText(left, 4096)}.`);
+  const left = describeLeftState(previous);
+  if (left) print(left);
+}
+
+/** Where an application that masterd forgets has left its state. An operator may pass that path to the next one. */
+export function describeLeftState(
+  { end, progress, upgrade, origin }: Application,
+): string | undefined {
+  const point = end?.restorePoint;
+  if (point?.isFinal) {
+    return `The last application has left its state in ${shortText(point.path, 4096)}.`;
+  }
+  const ofStop = upgrade?.savepoint === origin ? undefined : upgrade?.savepoint;
+  const known = ofStop ?? progress?.checkpoint?.path ?? point?.path ?? origin;
+  return known &&
+    `The newest known state of the last application is ${
+      shortText(known, 4096)
+    }. Its job may have written a later one.`;
 }
 
 /**

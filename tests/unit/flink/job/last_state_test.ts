@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { type Application, endedNow, newApplication } from "../../../../src/flink/application.ts";
+import { describeLeftState } from "../../../../src/flink/application_start.ts";
 import { lastStateOf } from "../../../../src/flink/job/last_state.ts";
 import { describeEnd } from "../../../../src/flink/job/local_facts.ts";
 import { RETENTION } from "../../../../src/flink/settings.ts";
@@ -152,4 +153,12 @@ Deno.test("the end of a job has its cause, and its last checkpoint in the direct
     exception: "IOException: down",
     restorePoint: { path: "s3://own/chk-9", number: 9, timeMs: 1767323045000, isFinal: true },
   });
+});
+
+Deno.test("describeLeftState() calls only a final state the last one", () => {
+  const checkpoint = { path: "/chk-7", number: 7 };
+  const application = { ...STARTED, origin: "/old", progress: { wasSubmitted: true, checkpoint } };
+  assert.match(describeLeftState(application)!, /is \/chk-7\. Its job may have written a later/);
+  const end = { ...endedNow("failed"), restorePoint: { ...checkpoint, isFinal: true } };
+  assert.match(describeLeftState({ ...application, end })!, /has left its state in \/chk-7\.$/);
 });
