@@ -139,6 +139,8 @@ Deno.test("the stored record keeps its format, and invalid data is replaced", ()
   const current = stored.replace('"message"', '"summary":"s","message"')
     .replace("[]}", '[],"isPlanned":true},"outage":{"events":9,"causes":["no-leader"]}');
   assert.equal(rewrite(current), current);
+  const warned = current.replace('"isPlanned":true', '$&,"warned":["host-down b:1"]');
+  assert.equal(rewrite(warned), warned);
   const service = '{"state":"up","master":"a:1","addresses":["::9"],"since":null,"sentence":"s"}';
   const withService = current.replace('"finding"', `"service":${service},"finding"`);
   assert.equal(new TextDecoder().decode(encodeRecord(decode(withService))), withService);
