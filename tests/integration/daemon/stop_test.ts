@@ -51,6 +51,24 @@ Deno.test("a kill after the stop timeout is a warning of switchover and history"
   assert.match((await home.run("history")).text, /first +warning: its command was killed/);
 });
 
+/** epoll_wait on x86_64, and epoll_pwait on arm64. */
+const WAITS_FOR_EVENTS = /^(232|22) /;
+
+/**
+ * A process that is frozen inside libfaketime would add the new offset to the old time. Its clock would run backwards,
+ * which no suspend causes, and Deno's timers can then loop for ever.
+ */
+async function freezeWhileIdle(pid: number): Promise<void> {
+  const freeze = async (): Promise<boolean> => {
+    Deno.kill(pid, "SIGSTOP");
+    await until(() => Deno.readTextFile(`/proc/${pid}/stat`), (stat) => stat.includes(") T "));
+    const isIdle = WAITS_FOR_EVENTS.test(await Deno.readTextFile(`/proc/${pid}/syscall`));
+    if (!isIdle) Deno.kill(pid, "SIGCONT");
+    return isIdle;
+  };
+  await until(freeze, Boolean);
+}
+
 Deno.test("after a suspend of the host, the lease has ended although no timer has fired", async () => {
   // libfaketime sets back the clock of timers, as a suspend does. It does not reach calls through FFI.
   await using cluster = await slowCluster("", (shared) => {
@@ -60,7 +78,7 @@ Deno.test("after a suspend of the host, the lease has ended although no timer ha
   });
   const { a, b, pid, shared } = cluster;
   const guard = await a.guardPid();
-  for (const one of [a.process.pid, guard]) Deno.kill(one, "SIGSTOP");
+  for (const one of [a.process.pid, guard]) await freezeWhileIdle(one);
   const suspendedAt = performance.now();
   await a.link.setMode("drop");
   await b.becomes("leader");
