@@ -138,12 +138,10 @@ operation_stages() {
 }
 
 daemon_stages() {
-  local longest integration
-  # Deno would start the files of a directory after all files that are named.
-  mapfile -t longest < <(find tests/{faults,simulation,differential} -name '*_test.ts' | sort)
+  local integration
   mapfile -t integration < <(find tests/integration -name '*_test.ts' -not -path 'tests/integration/cli/*' | sort)
-  # In parallel, the longest first, because most tests mostly wait for sessions to expire.
-  deno_tests "integration and fault tests" "${longest[@]}" "${integration[@]}"
+  # In parallel, because most tests mostly wait for sessions to expire.
+  deno_tests "integration and fault tests" tests/{faults,simulation,differential} "${integration[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
