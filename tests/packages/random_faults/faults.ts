@@ -165,8 +165,7 @@ async function replace(cluster: Cluster, host: number): Promise<void> {
   await cluster.machines.retire(host);
   await addMachine(cluster, host);
   const options = { host: host === 1 ? 2 : 1 };
-  // The host may still count as down, but the short limit for such hosts is not meant for a whole installation.
-  await cluster.insist("env -u MASTERD_SSH_TIMEOUT bin/deploy-cluster.sh", options);
+  await cluster.insist("bin/deploy-cluster.sh", options);
   await cluster.insist(`./masterd maintenance off host${host}`, options);
   await cluster.insist("bin/start-cluster.sh", options);
   await cluster.insist("./masterd reload", options);

@@ -306,10 +306,8 @@ function* falseNotifications(record: RunRecord, timeline: Timeline): Breaches {
 
 /** An event may be delivered late, but the service must have been down before. */
 function* falseAlarms(record: RunRecord, timeline: Timeline): Breaches {
-  for (const { at, createdAt = at, host, service, message } of record.all("notification")) {
-    // Events queue up while the receiver refuses them.
-    const dueAt = timeline.had(["receiver_down"], [createdAt, at]) ? createdAt : at;
-    const span = [dueAt - NOTIFY_INTERVAL_MS, dueAt + timeline.limits.effectMs] as const;
+  for (const { at, host, service, message } of record.all("notification")) {
+    const span = [at - NOTIFY_INTERVAL_MS, at + timeline.limits.effectMs] as const;
     if (service !== "down" || timeline.had(OUTAGES, span, host)) continue;
     const server = timeline.steadyServer(span);
     if (typeof server === "number") {

@@ -169,16 +169,14 @@ Deno.test("judge() lets history shorten an outage by at most one check interval"
 });
 
 Deno.test("judge() accepts the report of an outage only if there was one", () => {
-  const alarmed = (at: number, createdAt = at, record = move()): RunRecord => {
+  const alarmed = (at: number): RunRecord => {
+    const record = move();
     const event = { host: 2, event: "verdict", severity: "warning", message: "", isAccepted: true };
-    record.add("notification", { ...event, createdAt, service: "down" }, at);
+    record.add("notification", { ...event, service: "down" }, at);
     return record;
   };
   assertBreaks(alarmed(110_000));
   assertBreaks(alarmed(200_000), "no false alarm");
-  assertBreaks(alarmed(200_000, 101_000), "no false alarm");
-  assertBreaks(alarmed(200_000, 101_000, suffer(move(), "receiver_down")));
-  assertBreaks(alarmed(200_000, 190_000, suffer(move(), "receiver_down")), "no false alarm");
 });
 
 Deno.test("judge() expects the outages within a leadership, and each time of service, in the history", () => {

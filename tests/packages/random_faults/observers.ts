@@ -146,8 +146,7 @@ function leadershipOf(past: PastLeadership): Facts["leadership"] {
 }
 
 async function receive(cluster: Cluster, request: Request): Promise<Response> {
-  const { at, reportedBy, event, leader, severity, message, summary, service } = await request
-    .json();
+  const { reportedBy, event, leader, severity, message, summary, service } = await request.json();
   const isAccepted = !has(cluster, ["receiver_down"]);
   cluster.record.add("notification", {
     host: hostOf(reportedBy)!,
@@ -156,7 +155,6 @@ async function receive(cluster: Cluster, request: Request): Promise<Response> {
     severity,
     message,
     service: service?.state,
-    createdAt: Date.parse(at),
     isAccepted,
     isFromEarlierRelease: summary === undefined,
   });

@@ -103,8 +103,6 @@ export interface Facts {
     severity: string;
     message: string;
     service?: string;
-    /** When the master has created the event. */
-    createdAt?: number;
     isAccepted: boolean;
     isFromEarlierRelease?: boolean;
   };
