@@ -141,7 +141,8 @@ async function hasReached(pid: number, port: number): Promise<boolean> {
   const sockets = table.filter((line) => line.includes(remote))
     .map((line) => `socket:[${line.trim().split(/\s+/)[9]}]`);
   for await (const { name } of Deno.readDir(`/proc/${pid}/fd`)) {
-    if (sockets.includes(await Deno.readLink(`/proc/${pid}/fd/${name}`))) return true;
+    const target = await Deno.readLink(`/proc/${pid}/fd/${name}`).catch(() => "closed meanwhile");
+    if (sockets.includes(target)) return true;
   }
   return false;
 }

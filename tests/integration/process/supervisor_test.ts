@@ -59,9 +59,16 @@ Deno.test("stop() stops a command with excessive output", async () => {
   const running = await host.supervisor.start(new FakeRunContext(), LIMIT);
   await until(() => Deno.stat(`${host.logFile}.1`), ({ size }) => size > 0);
   assert.equal((await running.stop()).signal, "SIGTERM");
-  for await (const { name } of Deno.readDir(host.directory)) {
-    assert.ok((await Deno.stat(`${host.directory}/${name}`)).size < 1_000_000);
-  }
+  // The guard may still be writing its queue, and a rotation renames files between the two calls.
+  const sizes = await until(
+    () =>
+      Array.from(
+        Deno.readDirSync(host.directory),
+        ({ name }) => Deno.statSync(`${host.directory}/${name}`).size,
+      ),
+    ({ length }) => length > 0,
+  );
+  assert.ok(Math.max(...sizes) < 1_000_000);
 });
 
 Deno.test("ended resolves with the exit code of a command that exits immediately", async () => {
