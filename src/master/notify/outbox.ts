@@ -11,6 +11,7 @@ export interface OutboxOptions {
   onFinished: () => void;
   logger: Logger;
   retryPausesMs?: readonly number[];
+  maxDelayMs?: number;
 }
 
 /** Is asked before each run. If not, the event leaves the outbox unfinished, and can be added again. */
@@ -21,6 +22,7 @@ interface Delivery {
   isDue: IsDue;
   state: "active" | "pausing" | "withdrawn" | "finished";
   runs: number;
+  addedAt: number;
 }
 
 /** Beyond this number, the oldest waiting event is dropped. */
@@ -28,6 +30,8 @@ export const MAX_WAITING = 20;
 const PROBLEM_LIFETIME_MS = 24 * 3_600_000;
 export const TOO_MANY = "too many events are waiting";
 const RETRY_PAUSES_MS = [1000, 4000, 15_000];
+/** How long retries may delay the next event: enough for all pauses of one event. */
+const MAX_DELAY_MS = 25_000;
 const REMEMBERED_IDS = 200;
 
 /** Delivers the events of this master in order, each with a few retries. */
@@ -61,7 +65,13 @@ export class Outbox {
   add(event: NotifyEvent, isDue: IsDue = () => true): void {
     const before = this.#known.get(event.id);
     if (before !== undefined && before.state !== "withdrawn") return;
-    const delivery: Delivery = { event, isDue, state: "active", runs: before?.runs ?? 0 };
+    const delivery: Delivery = {
+      event,
+      isDue,
+      state: "active",
+      runs: before?.runs ?? 0,
+      addedAt: monotonicNow(),
+    };
     this.#known.set(event.id, delivery);
     if (this.#known.size > REMEMBERED_IDS) this.#known.delete(this.#known.keys().next().value!);
     const waiting = [...this.#waiting.value, delivery];
@@ -91,13 +101,25 @@ export class Outbox {
         return this.#finish(delivery);
       }
       const pauseMs = retryPausesMs[delivery.runs++];
-      if (pauseMs === undefined) return this.#giveUp(delivery, this.#problem);
+      if (pauseMs === undefined || this.#isOutdatedAfter(pauseMs)) {
+        return this.#giveUp(delivery, this.#problem);
+      }
       logger.warn("the notify command failed", { id: event.id, problem: this.#problem, pauseMs });
       delivery.state = "pausing";
       await delay(pauseMs, { signal });
       delivery.state = "active";
     }
     delivery.state = "withdrawn";
+  }
+
+  /**
+   * The pauses of several failing events must not add up. A receiver that is back would get alarms whose cause is long
+   * gone, while the event that describes the present waits behind them.
+   */
+  #isOutdatedAfter(pauseMs: number): boolean {
+    const [next] = this.#waiting.value;
+    const { maxDelayMs = MAX_DELAY_MS } = this.#options;
+    return next !== undefined && monotonicNow() + pauseMs - next.addedAt > maxDelayMs;
   }
 
   #giveUp(delivery: Delivery, problem: string): void {

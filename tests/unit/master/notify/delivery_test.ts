@@ -106,6 +106,23 @@ Deno.test("Outbox repeats a failed event a few times, marks the repeats, and is 
   assert.deepEqual([runs.length, outbox.problem], [MAX_WAITING + 2, undefined]);
 });
 
+Deno.test("Outbox does not let retries delay a later event beyond a limit", async () => {
+  const sent: string[] = [];
+  const outbox = new Outbox({
+    send: ({ id }) => Promise.resolve(sent.push(id) < 4 ? "down" : undefined),
+    onFinished: () => {},
+    logger: SILENT_LOGGER,
+    retryPausesMs: [2, 2],
+    maxDelayMs: 1,
+  });
+  for (const id of ["down", "still down", "up"]) outbox.add({ ...EVENT, id });
+  await runTogether(
+    [(signal) => outbox.run(signal), () => until(() => outbox.isFinished("up"), Boolean)],
+    testTimeout(),
+  );
+  assert.deepEqual(sent, ["down", "still down", "up", "up"]);
+});
+
 Deno.test("Outbox does not repeat an event that is no longer due, until it is added again", async () => {
   const steps: (boolean | string)[] = [];
   const outbox = new Outbox({
