@@ -13,6 +13,8 @@ type Feature =
   | "hdfsKerberos"
   /** A high-availability module of the user. */
   | "module"
+  /** An audit record, for which `id` finds the name of the user. */
+  | "audit"
   /** A program that the command runs only on request. */
   | "program";
 

@@ -28,17 +28,19 @@ export async function checkProgram(
 ): Promise<SwitchoverRefusal | undefined> {
   // A leader that moves away from its own defect must not wait.
   if (isDefectCause(cause)) return undefined;
-  const masters = await Promise.all([plan.from, plan.target].map(async ({ participant: name }) => (
-    { name, ...await askStatus(configuration, name, { withConfiguration: true, signal }) }
-  )));
+  const options = inquiryOptions(configuration, signal);
+  const [{ all }, ...masters] = await Promise.all([
+    readMasters(zk, options),
+    ...[plan.from, plan.target].map(async ({ participant: name }) => (
+      { name, ...await askStatus(configuration, name, { withConfiguration: true, signal }) }
+    )),
+  ]);
   const { participant: target } = plan.target;
   const differing = differingNames(masters);
   if (differing.length > 0) {
     onWait?.(`warning: ${target} has another configuration than the leader: ${listed(differing)}`);
   }
   if (skipsValidation || plan.leader === undefined || !mayServe(masters[0])) return undefined;
-  const options = inquiryOptions(configuration, signal);
-  const { all } = await readMasters(zk, options);
   const [failure] = await validateOn(
     zk,
     all.filter(({ owner }) => owner === plan.target.owner),

@@ -14,7 +14,7 @@ import { followByEachSession, type Round, watchUntil } from "../../election/watc
 export interface DigestKeyOptions {
   source: SessionSource;
   zookeeper: ZooKeeperConfiguration;
-  onKey: (key: Uint8Array) => void;
+  onKey: (key: Uint8Array) => Promise<void>;
   logger: Logger;
 }
 
@@ -28,7 +28,7 @@ export async function followDigestKey(
   signal: AbortSignal,
 ): Promise<void> {
   const follow = (zk: ZooKeeper, signal: AbortSignal) =>
-    watchUntil(zk, async (round) => void onKey(await readKey(zk, zookeeper, round)), {
+    watchUntil(zk, async (round) => void await onKey(await readKey(zk, zookeeper, round)), {
       settleMs: () => SETTLE_MS,
       signal,
     });

@@ -99,7 +99,12 @@ export class DriftCheck {
   ): Promise<void> {
     const { followDigestKey } = await import("./digest_key.ts");
     const { zookeeper } = this.#options.configuration;
-    await followDigestKey({ ...options, zookeeper, onKey: (key) => this.useKey(key) }, signal);
+    const onKey = async (key: Uint8Array): Promise<void> => {
+      this.useKey(key);
+      // The first report is slow, and a switchover would wait for it.
+      await this.report();
+    };
+    await followDigestKey({ ...options, zookeeper, onKey }, signal);
   }
 
   /** Reports contain digests only after this call. */

@@ -36,7 +36,6 @@ export const MAINTENANCE: Declaration = {
     ["maintenance on host2 --all", "Move all services away from host2"],
     ["maintenance off host2", "Let host2 lead again"],
   ],
-  // Runs `id` for the audit log.
-  permissions: { ...ELECTION_ACCESS, run: true },
+  permissions: { ...ELECTION_ACCESS, run: ["audit"] },
   load: async () => (await import("./maintenance.ts")).maintenance,
 };

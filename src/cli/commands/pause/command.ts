@@ -27,8 +27,7 @@ export const PAUSE: Declaration = {
     ['pause --reason "replacing a switch"', "Disable failovers"],
     ["pause && ./maintain.sh; masterd resume", "Disable failovers while a program runs"],
   ],
-  // Runs `id` for the audit log.
-  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  permissions: { ...ZOOKEEPER_ACCESS, run: ["audit"] },
   load: async () => (await import("./pause.ts")).pause,
 };
 
@@ -44,8 +43,7 @@ export const RESUME: Declaration = {
   ],
   options: REPORTING,
   examples: [["resume", "Enable failovers again"]],
-  // Runs `id` for the audit log.
-  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  permissions: { ...ZOOKEEPER_ACCESS, run: ["audit"] },
   load: async () => (await import("./pause.ts")).resume,
 };
 
@@ -69,7 +67,6 @@ export const RESET_FAILSAFE: Declaration = {
     ...COMMON,
   },
   examples: [["reset-failsafe --force", "Let a new master lead after the loss of all others"]],
-  // Runs `id` for the audit log.
-  permissions: { ...ZOOKEEPER_ACCESS, run: true },
+  permissions: { ...ZOOKEEPER_ACCESS, run: ["audit"] },
   load: async () => (await import("./pause.ts")).resetFailsafe,
 };

@@ -41,7 +41,6 @@ export const PROGRAM: Declaration = {
     ["program reload", "Let the program read its configuration again"],
     ['program stop --reason "repairing the data"', "Stop the service, but not the cluster"],
   ],
-  // Runs `id` for the audit log.
-  permissions: { ...ELECTION_ACCESS, run: true },
+  permissions: { ...ELECTION_ACCESS, run: ["audit"] },
   load: async () => (await import("./program.ts")).program,
 };

@@ -38,7 +38,6 @@ export const SWITCHOVER: Declaration = {
     ["switchover", "Transfer leadership to the first standby"],
     ["switchover master2:8081 --timeout 60", "Transfer leadership to master2 within 60 s"],
   ],
-  // Runs `id` for the audit log.
-  permissions: { ...ELECTION_ACCESS, run: true },
+  permissions: { ...ELECTION_ACCESS, run: ["audit"] },
   load: async () => (await import("./switchover.ts")).switchover,
 };
