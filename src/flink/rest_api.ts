@@ -71,8 +71,9 @@ export const MANY_FAILURES = 3;
 const STALE = { cycles: 3, slackMs: 30_000 };
 const RECENT_MS = 300_000;
 /**
- * Failures within `incidentMs` count as one, because the loss of one TaskManager can cause several. Those before
- * `windowMs` do not count. A job has recovered after twice its usual time between failures, and at least `calmMs`.
+ * Failures within `incidentMs` count as one, because the loss of one TaskManager can cause several. Only those within
+ * `windowMs` of the last one count: a window that ends now would clear the finding between two regular failures.
+ * A job has recovered after twice its usual time between failures, and at least `calmMs`.
  */
 const RECURRENCE = { incidentMs: 5000, windowMs: 1_800_000, calmMs: 60_000, entries: 16 };
 const TIMEOUT_MS = 5000;
@@ -276,8 +277,7 @@ export class RestApi {
       ));
     };
     const newest = await read(MANY_FAILURES);
-    const recent = newest.filter(({ atMs }) => atMs > startMs + durationMs - RECURRENCE.windowMs);
-    if (recent.length < MANY_FAILURES) return newest;
+    if (lastSeries(newest, startMs + durationMs).length < MANY_FAILURES) return newest;
     return await read(RECURRENCE.entries).catch(() => newest);
   }
 
@@ -337,14 +337,20 @@ export class RestApi {
 
 /** The mean time between the last incidents of a job; undefined if there are few, or it has recovered from them. */
 function recurrenceMs(failures: readonly Failure[], nowMs: number): number | undefined {
-  const { incidentMs, windowMs, calmMs } = RECURRENCE;
+  const { incidentMs, calmMs } = RECURRENCE;
   const incidents: number[] = [];
-  for (const { atMs } of failures.filter(({ atMs }) => atMs > nowMs - windowMs)) {
+  for (const { atMs } of lastSeries(failures, nowMs)) {
     if (atMs <= (incidents.at(-1) ?? Infinity) - incidentMs) incidents.push(atMs);
   }
   if (incidents.length < MANY_FAILURES) return undefined;
   const meanMs = Math.round((incidents[0]! - incidents.at(-1)!) / (incidents.length - 1));
   return nowMs - incidents[0]! < Math.max(calmMs, 2 * meanMs) ? meanMs : undefined;
+}
+
+function lastSeries(failures: readonly Failure[], nowMs: number): Failure[] {
+  const { windowMs } = RECURRENCE;
+  const lastMs = failures[0]?.atMs ?? -Infinity;
+  return nowMs - lastMs > windowMs ? [] : failures.filter(({ atMs }) => atMs > lastMs - windowMs);
 }
 
 function listOf(value: unknown): JsonObject[] {

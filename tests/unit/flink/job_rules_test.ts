@@ -111,6 +111,8 @@ Deno.test("recurring restarts are a finding despite checkpoints, until the next 
   assert.match((await after(10, 30, 50))!, /count \(IOException: broken\)/);
   assert.ok(await after(1, 4, 7, 10, 13));
   assert.ok(await after(290, 291, 292, 590, 591, 592, 890));
+  assert.ok(await after(700, 1420, 2140));
+  assert.equal(await after(1500, 2220, 2940), undefined);
   assert.equal(await after(70, 90, 110), undefined);
   assert.equal(await after(10, 11, 12, 13, 300), undefined);
 });
