@@ -27,7 +27,7 @@ Deno.test("init replaces its own files, but never a change by the user", async (
   assert.equal(first.code, 0, first.errors);
   const next = existsSync("/run/systemd/system")
     ? `'${installation.path("masterd")}' install-units`
-    : `'${installation.path("bin")}'/start-cluster.sh --wait`;
+    : `'${installation.path("masterd")}' start-cluster --wait`;
   assert.equal(first.lines.at(-1), `Next: ${next}`);
   assert.match(first.lines.join("\n"), /--no-workers omits them[^]* install-units/);
   const read = (name: string) => readFile(installation.path("conf", name), "utf8");

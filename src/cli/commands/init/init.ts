@@ -365,12 +365,10 @@ function printNextStep(
     : isHere
     ? "./masterd"
     : quoted(join(homeDir, "masterd"));
-  const bin = isHere ? "bin" : quoted(join(homeDir, "bin"));
-  const script = (name: string) =>
-    variable + (place.package || lacksScripts ? `${program} ${name}` : `${bin}/${name}.sh`);
-  const deploy = place.needsDeployment ? `${script("deploy-cluster")} && ` : "";
-  const install = `${variable}${program} install-units`;
-  const start = `${script("start-cluster")} --wait`;
+  const masterd = variable + program;
+  const deploy = place.needsDeployment ? `${masterd} deploy-cluster && ` : "";
+  const install = `${masterd} install-units`;
+  const start = `${masterd} start-cluster --wait`;
   if (!place.hasSystemd) {
     print(`On hosts with systemd, ${install} starts the cluster at each boot.`);
   } else if (usesPackageUser(place)) {
