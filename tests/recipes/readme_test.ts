@@ -64,7 +64,8 @@ const RECIPES: Record<string, Recipe> = {
 };
 
 function shell(host: Host, commands: string) {
-  return host.run(`set -e; cd ${HOME}\n${commands}`);
+  // When it runs from the sources, init would otherwise find the conf of the repository.
+  return host.run(`set -e; cd ${HOME}; export MASTERD_HOME="$PWD"\n${commands}`);
 }
 
 async function eventually(host: Host, commands: string): Promise<void> {
@@ -105,6 +106,7 @@ for (const [name, { prepare, adapt = String, write = "", verify }] of Object.ent
         adapt(setup!.replace(POSTGRESQL_15, POSTGRESQL)),
       );
       assert.equal(code, 0, errors);
+      assert.doesNotMatch(errors, /is ignored, because/);
       await eventually(operator, use);
 
       const { lines } = await shell(operator, "./masterd status --roles | grep leader | cut -f 1");
