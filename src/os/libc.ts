@@ -49,7 +49,7 @@ const SYMBOLS = {
   closeInBackground: inBackground("close", "i32"),
   fsyncInBackground: inBackground("fsync", "i32"),
   ftruncateInBackground: inBackground("ftruncate", "i32", "i64"),
-  mlockInBackground: inBackground("mlock", "usize", "usize"),
+  mlockInBackground: inBackground("mlock2", "usize", "usize", "u32"),
   openInBackground: inBackground("open", "buffer", "i32", "u32"),
   pollInBackground: inBackground("poll", "buffer", "usize", "i32"),
   readInBackground: inBackground("read", "i32", "buffer", "usize"),

@@ -8,9 +8,19 @@ import { libc, readKernelFile } from "./libc.ts";
 /** A failover starts new guards, which must not take processor time from it. */
 const LOCK_AFTER_MS = 500;
 /** A line of /proc/self/maps. The launcher's loader maps its modules, too. */
-const READABLE_FILE = /^([0-9a-f]+)-([0-9a-f]+) r.{3} \S+ \S+ [1-9]\d* +\//gm;
+const READABLE_FILE = /^([0-9a-f]+)-([0-9a-f]+) r.{3} \S+ \S+ [1-9]\d* +(\/.*)/gm;
+const MLOCK_ONFAULT = 1;
 
 let hasFailed = false;
+let hasGuard = false;
+
+/**
+ * For a daemon that always has a guard, which locks the whole executable. The daemon then locks each page when it first
+ * uses it. After a crash, the failover waits until the kernel has unmapped the daemon's pages, and half are never used.
+ */
+export function leaveUnusedPagesToGuard(): void {
+  hasGuard = true;
+}
 
 /** Whether this process has tried to lock its program and failed, usually because of `ulimit -l`. */
 export function isProgramUnlocked(): boolean {
@@ -31,9 +41,10 @@ export function lockProgramAfterStart(): void {
 /** `mlockall` would include the address space that V8 only reserves, and crash it. */
 async function lockMappedFiles(): Promise<boolean> {
   const mappings = [...readKernelFile("/proc/self/maps")?.matchAll(READABLE_FILE) ?? []];
-  for (const [, from, to] of mappings) {
+  for (const [, from, to, path] of mappings) {
     const [start, end] = [BigInt(`0x${from}`), BigInt(`0x${to}`)];
-    if (await libc().mlockInBackground(start, end - start) !== 0) return false;
+    const flags = hasGuard && path === Deno.execPath() ? MLOCK_ONFAULT : 0;
+    if (await libc().mlockInBackground(start, end - start, flags) !== 0) return false;
   }
   return mappings.length > 0;
 }
