@@ -28,7 +28,7 @@ unpack() { # N
   mkdir -p "${root}/srv/shared" "${home}/log"
   mount --bind "${shared}" "${root}/srv/shared"
   cp -r "${MASTERD_FLINK_HOME}"/{bin,conf,lib} "${home}"
-  jar cfe "${home}/lib/ending-job.jar" EndingJob -C "${hosts_dir}/classes" .
+  cp "${hosts_dir}/ending-job.jar" "${home}/lib"
   sed -i -E "s/(bind-\w+): localhost/\1: 0.0.0.0/; s/: localhost/: host$1/" "${home}/conf/config.yaml"
   cat >>"${home}/conf/config.yaml" <<END
 high-availability: zookeeper
@@ -92,6 +92,8 @@ test_application() {
 
 mkdir "${shared}"
 javac -cp "${MASTERD_FLINK_HOME}/lib/*" -d "${hosts_dir}/classes" tests/interop_extra/java/EndingJob.java
+# Once for all hosts: a jar contains the time of its creation, and masterd refuses jars that differ.
+jar cfe "${hosts_dir}/ending-job.jar" EndingJob -C "${hosts_dir}/classes" .
 create_network
 for number in 1 2 3; do unpack "${number}"; done
 cp "${MASTERD_BIN}" "${hosts_dir}/1/root/opt/masterd"
