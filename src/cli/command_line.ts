@@ -105,17 +105,17 @@ async function runCommand(
       context.print(commandHelp(name, command, styleFor(context)));
       return EXIT_OK;
     }
-    // The clock and timers of a daemon would outlive a command that shares its process.
-    const isDaemon = command.usesLibc && context.revoke !== undefined;
-    if (isDaemon) countSuspendedTime();
+    // These would outlive a command that shares its process.
+    if (command.usesLibc && context.revoke !== undefined) {
+      countSuspendedTime();
+      // A master first has to read from its configuration whether it has a guard.
+      if (name !== "jobmanager") lockProgramAfterStart();
+      trimMemoryAfterStart();
+    }
     // The checks of a host need it, and it allows nothing that a program could not do.
     if (command.permissions.run === true) libc();
     const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
-    if (isDaemon) {
-      lockProgramAfterStart();
-      trimMemoryAfterStart();
-    }
     return await action({ ...context, command: name, options, limitTo });
   } catch (error) {
     if (isStartedAgain(name, command, context) && mayPass(error)) {

@@ -7,6 +7,7 @@ import { requireLease } from "../diagnosis/preflight/lease_check.ts";
 import { replaceInBackground } from "../os/background_file.ts";
 import { keepResolved } from "../net/name_lookup.ts";
 import { runUntilStopped } from "../os/lifetime.ts";
+import { lockProgramAfterStart } from "../os/locked_program.ts";
 import { missingCommand } from "../diagnosis/preflight/missing_command.ts";
 import { checkProtection } from "../diagnosis/preflight/security_warnings.ts";
 import { reviewConfiguration } from "../diagnosis/preflight/start_review.ts";
@@ -85,6 +86,9 @@ export async function runDaemonProcess(
   daemon: (context: DaemonContext) => Service | Promise<Service>,
 ): Promise<number> {
   const { configuration, live } = start;
+  if (context.command === "jobmanager" && context.revoke !== undefined) {
+    lockProgramAfterStart({ hasGuard: configuration.jobmanager.command !== undefined });
+  }
   const current = () => live?.applied.value.configuration ?? configuration;
   const { MASTERD_READY_FILE: readyFile, MASTERD_LOG_FILE: logFile } = context.environment;
   await using log = new DaemonLog(logFile, {

@@ -12,15 +12,6 @@ const READABLE_FILE = /^([0-9a-f]+)-([0-9a-f]+) r.{3} \S+ \S+ [1-9]\d* +(\/.*)/g
 const MLOCK_ONFAULT = 1;
 
 let hasFailed = false;
-let hasGuard = false;
-
-/**
- * For a daemon that always has a guard, which locks the whole executable. The daemon then locks each page when it first
- * uses it. After a crash, the failover waits until the kernel has unmapped the daemon's pages, and half are never used.
- */
-export function leaveUnusedPagesToGuard(): void {
-  hasGuard = true;
-}
 
 /** Whether this process has tried to lock its program and failed, usually because of `ulimit -l`. */
 export function isProgramUnlocked(): boolean {
@@ -30,16 +21,19 @@ export function isProgramUnlocked(): boolean {
 /**
  * Locks all mapped files soon, or none of them. The processes of a host share those pages. The last one that has
  * them locked exits several milliseconds later, so one that outlasts a crashed daemon must lock them, too.
+ *
+ * A daemon that always has a guard leaves the unused half of its executable to the guard's lock, and locks each page at
+ * its first use. After a crash, the failover waits until the kernel has unmapped the daemon's pages.
  */
-export function lockProgramAfterStart(): void {
+export function lockProgramAfterStart({ hasGuard = false } = {}): void {
   Deno.unrefTimer(setTimeout(async () => {
-    hasFailed = !await lockMappedFiles().catch(() => false);
+    hasFailed = !await lockMappedFiles(hasGuard).catch(() => false);
     if (hasFailed) libc().munlockall();
   }, LOCK_AFTER_MS));
 }
 
 /** `mlockall` would include the address space that V8 only reserves, and crash it. */
-async function lockMappedFiles(): Promise<boolean> {
+async function lockMappedFiles(hasGuard: boolean): Promise<boolean> {
   const mappings = [...readKernelFile("/proc/self/maps")?.matchAll(READABLE_FILE) ?? []];
   for (const [, from, to, path] of mappings) {
     const [start, end] = [BigInt(`0x${from}`), BigInt(`0x${to}`)];

@@ -10,7 +10,6 @@ import {
   type NodeAddress,
   possibleAddresses,
 } from "../../../master/possible_addresses.ts";
-import { leaveUnusedPagesToGuard } from "../../../os/locked_program.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, sourceFor } from "../../configuration_files.ts";
 import { type DaemonContext, runDaemon } from "../../daemon.ts";
@@ -22,7 +21,6 @@ export function jobmanager(context: CommandContext): Promise<number> {
     webuiPort: context.options.integer("webui-port", 65535),
   };
   return runDaemon("jobmanager", context, async (daemon) => {
-    if (daemon.configuration.jobmanager.command !== undefined) leaveUnusedPagesToGuard();
     const addresses = await findAddresses(request, daemon.configuration);
     const sessionFile = context.environment.MASTERD_SESSION_FILE || undefined;
     const { homeDir } = findDirectories(context);
