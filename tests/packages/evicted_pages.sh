@@ -15,7 +15,7 @@ allow_eviction() { # MACHINE
 # Call this just before the disk stalls. Pages that are in constant use stay in memory.
 evict_pages() { # MACHINE
   local pid file files
-  mapfile -t files < <(find "${hosts_dir}/$1/root/opt/masterd/" -xdev -type f \( -name masterd -o -name modules \))
+  mapfile -t files < <(find "${hosts_dir}/$1/root/opt/masterd/" -ignore_readdir_race -xdev -type f \( -name masterd -o -name modules \))
   while read -r pid; do
     [[ "$(readlink "/proc/${pid}/exe")" != */opt/masterd/* ]] || kill -URG "${pid}" || true
   done < <(find "${cgroups}/$1" -name cgroup.procs -exec cat {} + || true)
