@@ -12,6 +12,7 @@ import org.apache.hadoop.hdfs.MiniDFSNNTopology;
 import org.apache.hadoop.hdfs.protocol.HdfsConstants.SafeModeAction;
 import org.apache.hadoop.hdfs.server.blockmanagement.BlockManager;
 import org.apache.hadoop.hdfs.server.blockmanagement.BlockManagerTestUtil;
+import org.apache.hadoop.hdfs.server.namenode.EditLogFileOutputStream;
 
 /**
  * A Hadoop cluster of two name nodes and two data nodes in one process, told what to do line by line.
@@ -32,6 +33,8 @@ public final class HdfsCluster {
     public static void main(String[] arguments) throws Exception {
         File directory = new File(arguments[0]);
         Configuration configuration = new Configuration();
+        // Otherwise, each new file waits for several syncs. No test cuts the power of a name node.
+        EditLogFileOutputStream.setShouldSkipFsyncForTesting(true);
         configuration.set("dfs.replication", "1");
         configuration.set("dfs.ha.tail-edits.period", "1");
         for (int index = 1; index < arguments.length; index++) {
@@ -121,8 +124,9 @@ public final class HdfsCluster {
     }
 
     private void makeFiles(String directory, int count) throws Exception {
+        var fileSystem = fileSystem();
         for (int index = 0; index < count; index++) {
-            fileSystem().create(new Path(directory + "/blob." + index)).close();
+            fileSystem.create(new Path(directory + "/blob." + index)).close();
         }
     }
 
