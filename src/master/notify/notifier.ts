@@ -31,6 +31,8 @@ export interface NotifierOptions {
   /** As last loaded. */
   configuration: () => Configuration;
   logger: Logger;
+  /** How long the retries of an event may delay the next one. */
+  maxDelayMs?: number;
 }
 
 /** What a notifier knows about its cluster. */
@@ -75,19 +77,23 @@ export class Notifier {
   #first: { key: string; since: number } | undefined;
   /** What it has announced alone, until it has corrected that; `since` is when the record returned. */
   #ownAlarm: { token: string; announced: Announced; since: number } | undefined;
+  /** When this master first saw each pending event. */
+  #seenAt = new Map<string, number>();
   #isTestDue = false;
   #isOperating = false;
   /** The ID of an event with the severity `ok` that has waited until a later one reported an outage. */
   #overtaken: string | undefined;
 
   constructor(options: NotifierOptions, cluster: ClusterView) {
-    const { configuration, logger } = options;
+    const { configuration, logger, maxDelayMs } = options;
     this.#options = options;
     this.#cluster = cluster;
     this.#source = cluster.source;
     this.#outbox = new Outbox({
       send: (event, signal) => runNotifyCommand(configuration().notify!, event, signal),
       onFinished: () => this.#alarm.ring(),
+      waitingSince: () => this.#waitingSince(),
+      maxDelayMs,
       logger,
     });
     const { zookeeper } = configuration();
@@ -194,7 +200,18 @@ export class Notifier {
     return view;
   }
 
-  #deliverFirst({ record: { pending: [first] }, own }: RecordView): void {
+  /** Undefined if another master waits: that one takes over an event that fails here. */
+  #waitingSince(): number | undefined {
+    const [first, ...later] = this.#record?.pending ?? [];
+    if (later[0] === undefined || later.at(-1)!.member !== first!.member) return undefined;
+    return this.#alone ? undefined : this.#seenAt.get(later[0].event.id);
+  }
+
+  #deliverFirst({ record: { pending }, own }: RecordView): void {
+    this.#seenAt = new Map(
+      pending.map(({ event: { id } }) => [id, this.#seenAt.get(id) ?? monotonicNow()]),
+    );
+    const [first] = pending;
     if (first?.member !== own) return;
     this.#outbox.add(
       first.event,

@@ -9,6 +9,8 @@ export interface OutboxOptions {
   send: (event: NotifyEvent, signal: AbortSignal) => Promise<string | undefined>;
   /** Called when an event was delivered or given up. */
   onFinished: () => void;
+  /** Since when a later event has been waiting outside this outbox. */
+  waitingSince?: () => number | undefined;
   logger: Logger;
   retryPausesMs?: readonly number[];
   maxDelayMs?: number;
@@ -117,9 +119,9 @@ export class Outbox {
    * gone, while the event that describes the present waits behind them.
    */
   #isOutdatedAfter(pauseMs: number): boolean {
-    const [next] = this.#waiting.value;
-    const { maxDelayMs = MAX_DELAY_MS } = this.#options;
-    return next !== undefined && monotonicNow() + pauseMs - next.addedAt > maxDelayMs;
+    const { waitingSince, maxDelayMs = MAX_DELAY_MS } = this.#options;
+    const since = waitingSince?.() ?? this.#waiting.value[0]?.addedAt;
+    return since !== undefined && monotonicNow() + pauseMs - since > maxDelayMs;
   }
 
   #giveUp(delivery: Delivery, problem: string): void {

@@ -85,3 +85,30 @@ Deno.test("An alarm does not end with a leader that only the record still names"
     "no-leader",
   ]);
 });
+
+Deno.test("Retries do not hold up the events that wait in the shared record", async () => {
+  const zk = new FakeZooKeeper();
+  zk.connect(10_000);
+  const { logger, lines } = recordedLog();
+  const view = masterView({ status: () => STATUS, snapshot: () => undefined }, {
+    leader: new LatestValue(undefined),
+    zookeeper: { connected: () => Promise.resolve(zk.asZooKeeper) },
+  } as unknown as FollowedValues);
+  const path = electionLayout(CONFIGURATION.zookeeper.namespace).notify;
+  await zk.createPath(path);
+  const pending = [{ member: "gone@1", event: { ...testEvent(view.source), id: "old" } }];
+  await zk.setData(path, encodeRecord({ ...newRecord(), pending }));
+  const notify = {
+    argv: ["sh", "-c", 'test "$MASTERD_EVENT_ID" != old'],
+    timeoutMs: 60_000,
+  } as const;
+  const configuration = () => ({ ...CONFIGURATION, notify });
+  const notifier = new Notifier({ configuration, logger, maxDelayMs: 1 }, view);
+  const count = (text: string) => lines.filter((line) => line.includes(text)).length;
+  await runTogether([
+    (signal) => notifier.run(signal),
+    (signal) => until(() => count("notification sent"), Boolean, { signal }),
+  ], testTimeout());
+  assert.equal(count("notification lost"), 1);
+  assert.equal(count("pauseMs=15000"), 0);
+});
