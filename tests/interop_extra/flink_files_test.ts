@@ -42,10 +42,11 @@ Deno.test("supervised daemons have the files that Flink's scripts give them, and
   await test.step(`the temporary files after ${KILLS} kills of the leader and the TaskManager in turn are those after two`, async () => {
     const sizes: number[] = [];
     for (let kill = 1; kill <= KILLS; kill++) {
-      await cluster.resumesAfter((status) => {
+      const ms = await cluster.resumesAfter((status) => {
         if (kill % 2 === 0) cluster.signalLeader(status, "SIGKILL");
         else Deno.kill(cluster.pids("taskmanager")[0]!, "SIGKILL");
       });
+      console.log(`kill ${kill}: the job has resumed after ${ms} ms`);
       if (kill !== 2 && kill !== KILLS) continue;
       await cluster.settled();
       sizes.push(await temporaryBytes());
