@@ -76,6 +76,12 @@ export function isFilesEntry(name: string): boolean {
   return name === MANIFEST_ENTRY || isPartEntry(name) || isGenerationEntry(name);
 }
 
+/** Number and size of the regular files. */
+export function sizeOf(files: readonly SavedFile[]): { count: number; bytes: number } {
+  const lengths = files.flatMap(({ content }) => content?.length ?? []);
+  return { count: lengths.length, bytes: lengths.reduce((sum, length) => sum + length, 0) };
+}
+
 /** Identifies a save, also after it has become a generation. */
 export function idOf({ paths, writer, savedAt }: Manifest): string {
   return shortHash(JSON.stringify([[...paths].sort(), writer, writer && savedAt]));

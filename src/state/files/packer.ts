@@ -9,6 +9,7 @@ import {
   MAX_BYTES,
   MAX_FILES,
   partEntry,
+  sizeOf,
 } from "./archive.ts";
 import {
   type FileOptions,
@@ -29,6 +30,9 @@ export interface Packed {
 interface Archive {
   parts: readonly string[];
   length: number;
+  /** Number and size of its regular files. */
+  count: number;
+  bytes: number;
   /**
    * Two saves have read the files with the same fingerprint. After one, they may still change within
    * the same tick of the file system's clock.
@@ -67,15 +71,17 @@ export class Packer {
     { last, writer, ...options }: FileOptions & { last: Manifest | undefined; writer: string },
   ): Promise<Packed> {
     const all = [...found.values()].flat();
-    const size = measure(all);
+    const scanned = measure(all);
     if (all.length > MAX_FILES) throw new Error(`there are more than ${MAX_FILES}`);
-    if (size.bytes > this.#maxBytes) throw tooLarge(size.bytes);
+    if (scanned.bytes > this.#maxBytes) throw tooLarge(scanned.bytes);
     this.#noteGrowth(all.filter(({ stat }) => stat.isFile));
     const paths = new Map<string, (readonly string[])[]>();
     const origins = new Map<string, string>();
     const archives = new Map<string, Archive>();
     const parts = new Map<string, Uint8Array>();
     let length = 0;
+    // Files may shrink after the scan, and this size decides whether the previous save is kept as a generation.
+    const size = { count: 0, bytes: 0 };
     for (const [path, files] of found) {
       // A first leader without files must not make the next one delete the originals.
       if (!last?.paths.has(path) && measure(files).count === 0) continue;
@@ -91,6 +97,8 @@ export class Packer {
           ? known
           : { ...await this.#read(group, parts, options), isSettled: known !== undefined };
         if ((length += archive.length) > MAX_ARCHIVE_BYTES) throw tooLarge(length);
+        size.count += archive.count;
+        size.bytes += archive.bytes;
         archives.set(key, archive);
         paths.get(path)!.push(archive.parts);
       }
@@ -138,6 +146,7 @@ export class Packer {
   ): Promise<Omit<Archive, "isSettled">> {
     const read = await readFiles(files, options);
     const archive = encodeArchive(read);
+    const size = sizeOf(read);
     for (const { content } of read) if (content) discard(content);
     const cuts = this.#growing.get(files[0]!.path)?.cuts ?? [];
     const parts: string[] = [];
@@ -152,7 +161,7 @@ export class Packer {
       parts.push(name);
       start += part.length;
     }
-    return { parts, length: archive.length };
+    return { parts, length: archive.length, ...size };
   }
 }
 

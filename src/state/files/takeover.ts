@@ -2,7 +2,7 @@ import { discard } from "../../base/bytes.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { isPlanned } from "../../election/switchover/protocol.ts";
 import type { StateReader } from "../state_reader.ts";
-import { idOf, type Manifest, partsOf, type SavedFile } from "./archive.ts";
+import { idOf, type Manifest, partsOf, type SavedFile, sizeOf } from "./archive.ts";
 import { ignoreDamage, readManifest, readSavedFiles } from "./archive_reader.ts";
 import type { Disks } from "./disk.ts";
 import type { Handover, UnsavedFiles } from "./handover.ts";
@@ -220,9 +220,4 @@ async function restore(
 
 export function originalsText({ path }: LocalPath): string {
   return `${path} has files that were never saved, and a restore would replace them`;
-}
-
-function sizeOf(files: readonly SavedFile[]): { count: number; bytes: number } {
-  const lengths = files.flatMap(({ content }) => content?.length ?? []);
-  return { count: lengths.length, bytes: lengths.reduce((sum, length) => sum + length, 0) };
 }
