@@ -10,6 +10,7 @@ passed=0
 failed=0
 stage_process=
 side_process=
+brief_failures=
 stage_log="$(mktemp)"
 failure_log="$(mktemp)"
 trap 'rm -f "${stage_log}" "${stage_log}.side" "${failure_log}"' EXIT
@@ -32,7 +33,9 @@ stage() { # NAME COMMAND...
   wait "${stage_process}" || status=$?
   wait $!
   stage_process=
+  local failed_before="${failed}"
   count_stage "${status}"
+  ((failed == failed_before)) || brief_failures+="$(brief_failure "${name}")"$'\n'
   ((status == 0)) || keep_failure "${name}"
   local elapsed_ms=$(((${EPOCHREALTIME/[.,]/} - started) / 1000))
   printf -- '-- %s: %s, %d.%03d s\n' "${name}" "$( ((status == 0)) && echo ok || echo FAILED)" \
@@ -122,9 +125,19 @@ keep_failure() { # NAME
   fi
 } >>"${failure_log}"
 
-# Prints the failures, and the totals as the last line. Returns 1 if a test failed.
+# A few lines for each stage, so that the stack traces of one stage cannot push another out of the end of the output.
+brief_failure() { # NAME
+  echo "! $1"
+  {
+    grep '^! ' "${stage_log}" ||
+      grep -E -m 6 '^error: | => [^ ]+:[0-9]+:[0-9]+$| \.\.\. ignored |^Stopped: ' "${stage_log}" || true
+  } | sed -E 's/^(! )?/!   /' | cut -c 1-200
+}
+
+# Prints the failures, then their names and first lines, and the totals as the last line. Returns 1 if a test failed.
 summary() {
   cat "${failure_log}"
+  ((failed == 0)) || printf '\n-- failures in brief\n%s' "${brief_failures}"
   printf '\n%d passed, %d failed\n' "${passed}" "${failed}"
   ((failed == 0))
 }

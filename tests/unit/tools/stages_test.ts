@@ -51,6 +51,21 @@ Deno.test("stage() counts skipped tests and runs without tests as failures", asy
   assert.equal(lines.at(-1), "3 passed, 3 failed");
 });
 
+Deno.test("the summary ends with the failed and skipped tests of all nested stages", async () => {
+  const inner = `source "${STAGES}"
+    stage a printf "%s\\n" "one ... ignored (0ms)" "ok | 1 passed | 0 failed | 1 ignored"
+    stage b sh -c "echo two =\\> ./b_test.ts:1:6; echo error: wrong; seq 300; false"; summary`;
+  const { lines } = await run(`stage outer bash -c '${inner}'`);
+  assert.deepEqual(lines.slice(-8, -2), [
+    "! outer",
+    "!   a",
+    "!     one ... ignored (0ms)",
+    "!   b",
+    "!     two => ./b_test.ts:1:6",
+    "!     error: wrong",
+  ]);
+});
+
 Deno.test("stage() counts a failure that no test reported", async () => {
   const { code, lines } = await run(`stage a sh -c 'echo "ok | 3 passed | 0 failed"; exit 1'`);
   assert.equal(code, 1);
