@@ -19,6 +19,7 @@ export function isStalled(): boolean {
 
 /** Tests whether the working directory hangs. Rejects only with the signal's reason. */
 export async function detectStall(signal: AbortSignal): Promise<boolean> {
+  signal.throwIfAborted();
   if (isStalled()) return true;
   const forget = (): undefined => request = undefined;
   const current = request ??= { reply: Deno.stat(".").then(forget, forget), isOverdue: false };

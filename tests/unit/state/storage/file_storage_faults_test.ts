@@ -255,5 +255,7 @@ Deno.test("a storage can be closed while its file system hangs", async () => {
   await storage[Symbol.asyncDispose]();
   hold.resolve();
   await undone(fixture);
+  // Waits for the calls that the first close has abandoned.
+  await storage[Symbol.asyncDispose]();
   await fixture[Symbol.asyncDispose]();
 });
