@@ -1,4 +1,5 @@
 import { cString, libc, listKernelDirectory, readKernelFile, writeKernelFile } from "./libc.ts";
+import { readProcess } from "./processes.ts";
 
 const W_OK = 2;
 
@@ -33,9 +34,17 @@ export function isPopulated(path: string): boolean {
   return readKernelFile(`${path}/cgroup.events`)?.includes("populated 1") ?? false;
 }
 
-/** Whether a cgroup is known to have no processes, except in those below it. */
-export function hasNoOwnProcesses(path: string): boolean {
-  return readKernelFile(`${path}/cgroup.procs`) === "";
+/**
+ * Whether nothing can run in a cgroup any more, except in those below it. The last thread of a killed process stays
+ * listed while the kernel frees its memory, which takes longer with locked pages. It has finished all its system calls.
+ */
+export function hasOnlyExitingThreads(path: string): boolean {
+  const list = (): string[] | undefined =>
+    readKernelFile(`${path}/cgroup.threads`)?.split("\n").filter(Boolean);
+  const threads = list();
+  if (!threads?.every((thread) => readProcess(Number(thread))?.hasMemory === false)) return false;
+  // One of them may have started a process after the first listing.
+  return list()?.every((thread) => threads.includes(thread)) ?? false;
 }
 
 /** Removes a cgroup and those below it, if they are empty. */

@@ -1,5 +1,5 @@
 import { poll } from "../../base/async/delay.ts";
-import { hasNoOwnProcesses } from "../../os/cgroup.ts";
+import { hasOnlyExitingThreads } from "../../os/cgroup.ts";
 import { ownNamespaces } from "../../os/processes.ts";
 import type { SessionRecord } from "./session_record.ts";
 
@@ -23,7 +23,7 @@ export async function whyUnitIsNeeded(
   if (workloads.some(({ afterStop }) => afterStop)) return "its command has an after-stop hook";
   if (watchdog !== undefined) return "only its unit has access to the watchdog";
   const hasGuards = await poll(
-    () => Promise.resolve(!hasNoOwnProcesses(place.cgroup)),
+    () => Promise.resolve(!hasOnlyExitingThreads(place.cgroup)),
     (hasGuards) => !hasGuards,
     { timeoutMs: GUARDS_LIMIT_MS, intervalMs: 1, signal },
   );

@@ -9,9 +9,11 @@ import {
 import { SessionFile } from "../../../../src/supervisor/release/session_file.ts";
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { bootId } from "../../../../src/os/boot_id.ts";
-import { ownNamespaces } from "../../../../src/os/processes.ts";
+import { ownNamespaces, readProcess } from "../../../../src/os/processes.ts";
 import { FakeWatchdog } from "../../../support/fakes/watchdog.ts";
 import { freePort } from "../../../support/ports.ts";
+import { TestProcess } from "../../../support/process.ts";
+import { until } from "../../../support/until.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { connectResponseFrame } from "../../../support/wire/frames.ts";
 import { recordedLog } from "../../../support/recorded_log.ts";
@@ -324,20 +326,36 @@ for (
   });
 }
 
-Deno.test("releaseSession() outside the daemon's unit does nothing while a guard is alive", async () => {
+Deno.test("releaseSession() outside the daemon's unit does nothing until all guards are exiting", async () => {
   await using crash = await Crash.create();
   await Deno.writeFile(crash.path, encodeRecord(containedRecord(crash)));
-  await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.procs`, "4711\n");
-  assert.deepEqual(await crash.release({ isOutsideUnit: true }), {
-    kind: "left-to-unit",
-    reason: "its guards may be running",
+  // A zombie has no memory, like a guard whose exit has begun.
+  await using parent = TestProcess.start("perl", {
+    args: ["-le", "$| = 1; print fork || exit; sleep"],
   });
+  const exiting = Number((await parent.waitForLine(() => true)).text);
+  await until(() => readProcess(exiting), (status) => status?.isAlive === false);
+  const releaseBeside = async (...threads: number[]) => {
+    await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.threads`, `${threads.join("\n")}\n`);
+    return await crash.release({ isOutsideUnit: true });
+  };
+  const hidden = 2 ** 30;
+  for (const guard of [Deno.pid, hidden]) {
+    assert.deepEqual(await releaseBeside(exiting, guard), {
+      kind: "left-to-unit",
+      reason: "its guards may be running",
+    });
+  }
   assert.deepEqual([crash.killed, crash.server.acceptedCount], [[], 0]);
+
+  const outcome = releaseBeside(exiting);
+  await (await crash.server.establish(GRANTED)).answer("closeSession");
+  assert.deepEqual(await outcome, { kind: "released" });
 });
 
 Deno.test("releaseSession() without a limit for the lock uses the last record of the daemon", async () => {
   await using crash = await Crash.create(new Uint8Array());
-  await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.procs`, "");
+  await Deno.writeTextFile(`${dirname(crash.path)}/cgroup.threads`, "");
   const daemon = await Deno.open(crash.path, { write: true });
   await daemon.lock(true);
   const outcome = crash.release({ isOutsideUnit: true, lockLimitMs: Infinity });
