@@ -90,6 +90,8 @@ const ApplicationRecord = v.object({
   origin: orAbsent(v.string()),
   /** When the origin was taken. */
   originMs: orAbsent(v.number()),
+  /** The newest known state, if the operator has named another origin. masterd cannot check a remote path for typos. */
+  skippedState: orAbsent(v.string()),
   progress: orAbsent(Progress),
   upgrade: orAbsent(Upgrade),
   /** The settings that Flink has copied into the job. */
@@ -154,6 +156,11 @@ export function randomId(): string {
 export function hasEnded(application: Application | undefined): boolean {
   return application !== undefined &&
     (application.end !== undefined || application.arguments === undefined);
+}
+
+/** In the other steps, the upgrade itself ends the job. */
+export function runsJob(step: Upgrade["step"]): boolean {
+  return step === "starting" || step === "restarting";
 }
 
 export function endedNow(outcome: ApplicationEnd["outcome"]): ApplicationEnd {

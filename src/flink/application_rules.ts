@@ -1,7 +1,7 @@
 import { parentPath } from "zookeeper";
 import { shortText } from "../base/text/printable.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
-import type { ApplicationEnd } from "./application.ts";
+import { type ApplicationEnd, runsJob } from "./application.ts";
 import { jarDifferences, RESTORE_JARS } from "./job/jars.ts";
 import type { StoredJob } from "./job/stored_jobs.ts";
 import { isActive } from "./rest_api.ts";
@@ -54,7 +54,12 @@ const UPGRADE_UNFINISHED: Rule<FlinkSnapshot> = rule({
   sentence: (step, { application }) =>
     `An upgrade of the job is unfinished, in the step "${step}"` +
     (application!.end?.exception ? `; the job has failed (${application!.end.exception})` : ""),
-  advice: () => CONTINUE_UPGRADE,
+  advice: (step, { application }) => {
+    const last = application!.end?.restorePoint;
+    return runsJob(step) && last?.isFinal
+      ? `\`masterd job resume\` continues the job from ${last.path}`
+      : CONTINUE_UPGRADE;
+  },
 });
 
 /** After the end of the job, the daemons are meant to be stopped, so only one rule applies. Undefined until then. */

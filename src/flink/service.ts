@@ -6,6 +6,7 @@
 import type { ServiceStatus } from "../api/cluster_document.ts";
 import { counted } from "../base/text/phrases.ts";
 import { unknownService } from "../diagnosis/service.ts";
+import { runsJob } from "./application.ts";
 import { howItEnded } from "./application_rules.ts";
 import { openFailures } from "./failed_jobs.ts";
 import { isActive, isProcessing, keepsRestarting, lacksTasks } from "./rest_api.ts";
@@ -17,7 +18,7 @@ export function judgeFlinkService(snapshot: FlinkSnapshot): ServiceStatus {
   if (application?.end) {
     const { end, upgrade } = application;
     const since = end.time || null;
-    if (upgrade) return down("the job is stopped for an upgrade", since);
+    if (upgrade && !runsJob(upgrade)) return down("the job is stopped for an upgrade", since);
     const ended = down(`the job ${howItEnded(end)}`, since);
     return end.outcome === "finished"
       ? { ...ended, sentence: "The service has ended: the job finished successfully" }

@@ -142,7 +142,7 @@ export class ApplicationHosts {
     if (path === undefined) return undefined;
     const script = `file=${quoted(path)}; [ -f "$file" ] || file=$file/_metadata; ` +
       `stat -L -c 'written %Y' -- "$file" 2>/dev/null || ` +
-      "{ echo '[ERROR] it is not a savepoint or checkpoint. Name one with --from' >&2; exit 1; }";
+      "{ echo '[ERROR] it does not exist, or is not a savepoint or checkpoint. Name one with --from' >&2; exit 1; }";
     const lines = await this.#askMasters(`read ${shortText(url, 4096)}`, script);
     return 1000 * Number(/^written (\d+)$/m.exec(lines.join("\n"))?.[1]) || undefined;
   }

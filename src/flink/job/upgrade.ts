@@ -9,10 +9,7 @@
  * the new job may have committed output, so the way back is open only if it certainly has none.
  * @module
  */
-import { duration } from "../../base/text/phrases.ts";
-import { shortText } from "../../base/text/printable.ts";
 import { OperationError } from "../../hosts/errors.ts";
-import type { Output } from "../../hosts/host_calls.ts";
 import {
   type Application,
   endedNow,
@@ -20,26 +17,25 @@ import {
   isSameList,
   newApplication,
   randomId,
-  type RestorePoint,
   type Upgrade,
 } from "../application.ts";
 import { incomplete, refusal } from "../errors.ts";
-import type { FlinkInstallation } from "../installation.ts";
 import type { JobControl } from "./control.ts";
 import { fixedSettings, formerSettings } from "./fixed_settings.ts";
-import type { ApplicationHosts, JarFile } from "./hosts.ts";
-import { type LastState, lastStateOf } from "./last_state.ts";
+import type { JarFile } from "./hosts.ts";
+import {
+  ageOf,
+  chooseOrigin,
+  examine,
+  isSameState,
+  type Origin,
+  shown,
+  type StateAccess,
+} from "./origin.ts";
 import { requireRestorable, requireUsableArguments, requireWayBack } from "./preflight.ts";
-import type { ApplicationStore } from "./store.ts";
-import { stateDirectories } from "./traces.ts";
 
-export interface JobAccess {
-  flink: FlinkInstallation;
-  /** Locked by the caller. */
-  store: ApplicationStore;
-  hosts: Pick<ApplicationHosts, keyof ApplicationHosts>;
+export interface JobAccess extends StateAccess {
   control: Pick<JobControl, keyof JobControl>;
-  output: Pick<Output, "print" | "printError">;
 }
 
 /** What is absent stays as it is. */
@@ -51,12 +47,9 @@ export interface JobRequest {
 }
 
 type Upgrading = Application & { upgrade: Upgrade };
-type Origin = Partial<RestorePoint> & { path: string };
 type Options = JobAccess & JobRequest;
 
-const START_WITHOUT_STATE =
-  "To start without state, run masterd start-cluster --application -- ARGUMENTS";
-const DAY_MS = 86_400_000;
+const GIVE_UP = "or give it up with masterd stop-cluster and masterd job resume";
 
 /** A step that ends the upgrade without success returns the error. One that throws can be repeated. */
 const STEPS: Record<
@@ -99,16 +92,22 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
       !upgrade && (await examine(application, access)).kind !== "origin");
   if (continues) {
     throw refusal(
-      "The application has not ended. If it is stopped, masterd start-cluster continues it",
+      upgrade
+        ? `An upgrade is unfinished. Continue it with masterd job upgrade, ${GIVE_UP}`
+        : `The application has not ended. If it is stopped, masterd ${
+          from ? "job upgrade --from PATH" : "start-cluster"
+        } continues it`,
     );
   }
   let program = application.program ?? refuseUnrecorded();
   await control.requireReady();
-  const origin = await chooseOrigin(application, { ...access, from });
+  const { skippedState, ...origin } = await chooseOrigin(application, { ...access, from });
   if (upgrade === undefined) {
     await hosts.requireJars(program, "To resume it with these, run masterd job upgrade");
-  } else if (upgrade.step !== "starting" || origin.path === upgrade.savepoint) {
-    output.print("Giving up the unfinished upgrade.");
+  } else if (keepsNewVersion({ ...application, upgrade }, origin)) {
+    output.print("The new job has completed a checkpoint, so the new version stays.");
+  } else {
+    output.print("Giving up the unfinished upgrade: the previous version starts.");
     program = upgrade.from;
   }
   requireRestorable(program, access.flink);
@@ -127,7 +126,7 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   );
   if (program === upgrade?.from) next = withFormerSettings(next, upgrade, access);
   await store.forgetJob(application);
-  await store.replace(application, { ...next, originMs: origin.timeMs });
+  await store.replace(application, { ...next, originMs: origin.timeMs, skippedState });
   output.print(
     `Resuming the application from ${shown(origin.path)}, as job ${next.jobId}. ${
       ageOf(origin.timeMs)
@@ -135,11 +134,22 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   );
   const { failure } = await run(next, access);
   if (failure) {
-    throw incomplete(
-      `The resumed job has failed (${failure}). Before another attempt, run masterd stop-cluster`,
-    );
+    const advice = hasEnded(await store.read())
+      ? ""
+      : ". Before another attempt, run masterd stop-cluster";
+    throw incomplete(`The resumed job has failed (${failure})${advice}`);
   }
   output.print("The application was resumed.");
+}
+
+/** Whether the new job has state of its own, and the operator does not go back to the savepoint. */
+function keepsNewVersion(
+  { upgrade, jobId, end, progress }: Upgrading,
+  { path, isFinal }: Origin,
+): boolean {
+  if (upgrade.step !== "starting" || isSameState(path, upgrade.savepoint)) return false;
+  return Boolean(isFinal || progress?.checkpoint || end?.restorePoint?.number) ||
+    path.includes(jobId) || path.includes(`savepoint-${jobId.slice(0, 6)}-`);
 }
 
 async function begin(application: Application, options: Options): Promise<void> {
@@ -167,6 +177,7 @@ async function begin(application: Application, options: Options): Promise<void> 
   );
   await store.update(application, {
     ...isEnded && { end: application.end ?? endedNow("ended") },
+    skippedState: origin?.skippedState,
     upgrade: {
       step: isEnded ? "installing" : "stopping",
       id: randomId(),
@@ -208,13 +219,11 @@ async function stopOldJob(application: Upgrading, options: Options): Promise<Err
     await control.cleanedUp();
   }
   const ended = (await store.read())!;
+  const origin = upgrade.savepoint === undefined ? await chooseOrigin(ended, options) : undefined;
   await store.update(application, {
     end: ended.end ?? endedNow("ended"),
-    upgrade: {
-      ...upgrade,
-      step: "installing",
-      ...upgrade.savepoint === undefined && asSavepoint(await chooseOrigin(ended, options)),
-    },
+    skippedState: origin?.skippedState,
+    upgrade: { ...upgrade, step: "installing", ...origin && asSavepoint(origin) },
   });
 }
 
@@ -235,6 +244,7 @@ async function install(
   await store.replace(application, {
     ...isBack ? withFormerSettings(next, upgrade, options) : next,
     originMs: upgrade.savepointMs,
+    skippedState: application.skippedState,
     upgrade: { ...upgrade, step: isBack ? "restarting" : "starting" },
   });
 }
@@ -266,11 +276,7 @@ function withFormerSettings(
 async function startNewJob(application: Upgrading, options: Options): Promise<Error | void> {
   const { store, hosts, control, output } = options;
   const { upgrade, jobId } = application;
-  output.print(
-    `Starting the new job ${jobId} from ${shown(upgrade.savepoint)}. ${
-      ageOf(upgrade.savepointMs)
-    }.`,
-  );
+  output.print(startMessage(`the new job ${jobId}`, application));
   const { failure } = await run(application, options, { givesUp: true });
   if (failure === undefined) {
     await hosts.keepCopies(upgrade.to, upgrade.from);
@@ -310,18 +316,21 @@ async function startNewJob(application: Upgrading, options: Options): Promise<Er
 
 async function restartOldJob(application: Upgrading, options: Options): Promise<Error> {
   const { store, output } = options;
-  const { savepoint, savepointMs, cause } = application.upgrade;
-  output.print(
-    `Starting the previous job as ${application.jobId} from ${shown(savepoint)}. ${
-      ageOf(savepointMs)
-    }.`,
-  );
+  const { cause } = application.upgrade;
+  output.print(startMessage(`the previous job as ${application.jobId}`, application));
   output.printError("masterd: warning: output that the new job has written may repeat");
   const { failure } = await run(application, options);
   await store.update(application, { upgrade: undefined });
   return failure
     ? incomplete(`The new job has failed (${cause}), and so has the previous one (${failure})`)
     : new OperationError(`The previous job runs again, because the new one has failed: ${cause}`);
+}
+
+/** A repeated step does not start the job from the savepoint again. */
+function startMessage(job: string, { upgrade, end, progress }: Upgrading): string {
+  return end || progress?.wasSubmitted
+    ? `An earlier command has started ${job}.`
+    : `Starting ${job} from ${shown(upgrade.savepoint)}. ${ageOf(upgrade.savepointMs)}.`;
 }
 
 async function run(
@@ -336,88 +345,17 @@ async function run(
   return await control.firstCheckpoint(application, waiting);
 }
 
-/** The last state of the job, and why it has failed. The record is read again, because supervisors add to it. */
-async function examine(
-  started: Application,
-  { store, hosts }: JobAccess,
-): Promise<LastState & { exception?: string }> {
-  const pointer = await store.lastCheckpoint(started);
-  const application = (await store.read())!;
-  const traces = await hosts.traces(application);
-  return { ...lastStateOf(application, { ...traces, pointer }), exception: traces.exception };
-}
-
-/** The next start replaces the record, and with it what is known about the last state. */
-async function chooseOrigin(application: Application, options: Options): Promise<Origin> {
-  const { from, hosts, output } = options;
-  const { jobId, end, progress, origin, originMs } = application;
-  const left = end?.restorePoint ?? progress?.checkpoint;
-  const known = [left, { path: origin, timeMs: originMs }].find((one) => one?.path === from);
-  const chosen = from
-    ? { path: from, timeMs: known?.timeMs }
-    : await lastState(application, options);
-  const writtenMs = await hosts.requireState(chosen.path);
-  if (from && left?.path && left.path !== from) {
-    output.print(`The newest known state of job ${jobId} is ${shown(left.path)}.`);
-  }
-  return { ...chosen, timeMs: chosen.timeMs ?? writtenMs };
-}
-
-async function lastState(application: Application, access: JobAccess): Promise<Origin> {
-  const { upgrade, origin, originMs, jobId } = application;
-  const hasRunSince = upgrade?.step === "starting" || upgrade?.step === "restarting";
-  if (upgrade?.savepoint && !hasRunSince) {
-    return { path: upgrade.savepoint, timeMs: upgrade.savepointMs };
-  }
-  const state = await examine(application, access);
-  if (state.kind === "found") return state.point;
-  const start = origin ? { path: origin, timeMs: originMs } : undefined;
-  if (state.kind === "origin" && start) return start;
-  const notFound =
-    `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. `;
-  if (state.kind === "origin") {
-    throw refusal(`${notFound}It has completed none. ${START_WITHOUT_STATE}`);
-  }
-  const { savepoints } = stateDirectories(application, access.flink);
-  const ofStop =
-    `If it was stopped with a savepoint, look for the newest savepoint-${jobId.slice(0, 6)}-* ` +
-    `in ${
-      shown(savepoints)
-    } or in the directory that you gave to bin/flink stop, and name it with --from. `;
-  if (state.kind === "finished") throw refusal(notFound + ofStop + START_WITHOUT_STATE);
-  const { directory, seen = start } = state;
-  throw refusal(
-    `${notFound}${ofStop}Otherwise take the highest chk-NUMBER with a file _metadata ` +
-      `in ${shown(directory ?? "its directory for checkpoints")}` +
-      (seen?.path
-        ? `. The newest known state is ${shown(seen.path)}, which may be outdated or deleted. ${
-          ageOf(seen.timeMs)
-        }`
-        : ""),
-  );
-}
-
 function asSavepoint({ path, timeMs }: Origin): Pick<Upgrade, "savepoint" | "savepointMs"> {
   return { savepoint: path, savepointMs: timeMs };
-}
-
-function ageOf(timeMs: number | undefined): string {
-  if (timeMs === undefined) return "The age of this state is unknown";
-  const ageMs = Math.max(0, Date.now() - timeMs);
-  return `This state is ${
-    ageMs < 2 * DAY_MS ? duration(ageMs) : `${Math.floor(ageMs / DAY_MS)} days`
-  } old`;
 }
 
 function requireSameRequest(
   { to, savepoint }: Upgrade,
   { jar, arguments: args = to.arguments, from }: JobRequest,
 ): void {
-  if (from && savepoint && from !== savepoint) {
+  if (from && savepoint && !isSameState(from, savepoint)) {
     throw refusal(
-      `An upgrade from ${
-        shown(savepoint)
-      } is unfinished. Continue it without --from, or give it up with masterd stop-cluster and masterd job resume`,
+      `An upgrade from ${shown(savepoint)} is unfinished. Continue it without --from, ${GIVE_UP}`,
     );
   }
   if (isSameList(args, to.arguments) && (!jar || Object.values(to.jars ?? {}).includes(jar.sum))) {
@@ -425,7 +363,7 @@ function requireSameRequest(
   }
   throw refusal(
     "An upgrade to another jar or other arguments is unfinished. Continue it with masterd job upgrade alone, " +
-      "or give it up with masterd stop-cluster and masterd job resume",
+      GIVE_UP,
   );
 }
 
@@ -433,8 +371,4 @@ function refuseUnrecorded(): never {
   throw refusal(
     "The arguments of the application were not recorded. Run masterd start-cluster --application -- --fromSavepoint PATH ARGUMENTS",
   );
-}
-
-function shown(path = ""): string {
-  return shortText(path, 4096);
 }

@@ -31,6 +31,9 @@ const WITH_PROGRESS =
 /** As 0.3.0 writes it. Never change this. */
 const WITH_SETTINGS =
   `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","settings":{"parallelism.default":"2"}}`;
+/** As 0.3.0 writes it after `--from`. Never change this. */
+const WITH_SKIPPED =
+  `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","origin":"s3://b/typo","skippedState":"s3://b/chk-7"}`;
 
 Deno.test("stored records of a running and an ended application are read completely", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
@@ -40,6 +43,7 @@ Deno.test("stored records of a running and an ended application are read complet
       ...NODES,
       "/three.masterd-application": UPGRADING,
       "/progress.masterd-application": WITH_PROGRESS,
+      "/skipped.masterd-application": WITH_SKIPPED,
     })
   ) {
     await zk.create(path, new TextEncoder().encode(text));
@@ -48,6 +52,7 @@ Deno.test("stored records of a running and an ended application are read complet
     (await readApplication(zk, namespace, { signal: testTimeout() }))?.application;
   assert.deepEqual(await read("/three"), { ...JSON.parse(UPGRADING), arguments: undefined });
   assert.deepEqual(await read("/progress"), { ...JSON.parse(WITH_PROGRESS), arguments: undefined });
+  assert.deepEqual(await read("/skipped"), { ...JSON.parse(WITH_SKIPPED), arguments: undefined });
   await zk.create("/settings.masterd-application", new TextEncoder().encode(WITH_SETTINGS));
   assert.deepEqual((await read("/settings"))!.settings, { "parallelism.default": "2" });
   const common = { format: 1, id: ID, jobId: JOB_ID };

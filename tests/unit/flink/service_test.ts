@@ -10,9 +10,9 @@ function job(state: string, running: number, health: Partial<FlinkJob> = {}): Fl
   return { name: "count", state, tasks: { running, finished: 0, total: 2 }, ...health } as FlinkJob;
 }
 
-/** The state of the service and the verdict, for a cluster whose daemons are well. */
-function report(facts: Partial<FlinkSnapshot>): string {
-  const snapshot: FlinkSnapshot = {
+/** A cluster whose daemons are well. */
+function snapshotWith(facts: Partial<FlinkSnapshot>): FlinkSnapshot {
+  return {
     clusterId: "/default",
     mode: "zookeeper",
     election: { kind: "seen" },
@@ -24,6 +24,11 @@ function report(facts: Partial<FlinkSnapshot>): string {
     workerHosts: [],
     ...facts,
   };
+}
+
+/** The state of the service and the verdict. */
+function report(facts: Partial<FlinkSnapshot>): string {
+  const snapshot = snapshotWith(facts);
   const { severity, name } = diagnoseFlink(snapshot).findings[0]!;
   return `${judgeFlinkService(snapshot).state} ${severity} ${name}`;
 }
@@ -59,6 +64,14 @@ Deno.test("the end of a job is critical, unless it has finished and no upgrade h
     const ended = { ...application, end: { ...end, outcome } };
     assert.equal(report({ application: ended }), "down critical application-ended");
   }
+});
+
+Deno.test("a job that fails after an interrupted upgrade is reported as failed", () => {
+  const restorePoint = { path: "/chk-9", number: 9, isFinal: true };
+  const end = { outcome: "failed", time: "", restorePoint } as const;
+  const snapshot = snapshotWith({ application: { ...application, upgrade: "starting", end } });
+  assert.match(judgeFlinkService(snapshot).sentence, /failed for good/);
+  assert.match(diagnoseFlink(snapshot).findings[0]!.advice!, /job resume.*chk-9/);
 });
 
 Deno.test("a session cluster is down only if it is known to have no leader", () => {

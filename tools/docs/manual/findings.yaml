@@ -780,7 +780,7 @@ Jobs of Flink:
     meaning: >-
       `masterd job upgrade` is running, or was interrupted. The finding is critical while the upgrade keeps all daemons stopped.
     remedy: >-
-      If the command no longer runs, repeat it. It continues the upgrade.
+      If the command no longer runs, repeat it. It continues the upgrade. If the job has ended after a checkpoint, run `masterd job resume` instead.
   jobs-failed:
     meaning: >-
       Flink has given up a job, and does not restart it.

@@ -29,7 +29,7 @@ export const JOB: Declaration = {
     "jar": text("FILE", "The new jar of an upgrade", "file"),
     "from": text(
       "PATH",
-      "The savepoint or checkpoint of an ended application (default: the newest)",
+      "The savepoint or checkpoint of an ended or stopped application (default: the newest)",
     ),
     "timeout": text(
       "SECONDS",

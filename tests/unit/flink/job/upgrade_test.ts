@@ -195,6 +195,50 @@ Deno.test("the recorded checkpoint outlives a mistyped --from, and the logs of t
   assert.deepEqual(cluster.runs(), [`${OLD} --fromSavepoint /chk-7 one`]);
 });
 
+Deno.test("the last state stays known after remote paths that the job could not read", async () => {
+  for (const act of [resumeJob, upgradeJob]) {
+    const cluster = await application();
+    await cluster.store.update(cluster.first, {
+      end: {
+        ...endedNow("failed"),
+        restorePoint: { path: "s3://b/chk-7", number: 7, isFinal: true },
+      },
+    });
+    cluster.world.ofLater = { finalNumber: 0 };
+    cluster.control.startDaemons = () => Promise.resolve();
+    cluster.control.firstCheckpoint = async (started) => {
+      await cluster.store.update(started, { end: endedNow("failed") });
+      return { failure: "not found" };
+    };
+    for (const from of ["s3://typo/1", "s3://typo/2"]) {
+      await assert.rejects(act({ from }, cluster), /not found\)\.?$/);
+      await assert.rejects(resumeJob({}, cluster), /s3:..typo.*s3:..b.chk-7.*Nothing was changed/);
+    }
+  }
+});
+
+Deno.test("giving up an upgrade keeps the new version only if its job has state", async () => {
+  const checkpoint = { path: "/chk-9", number: 9 };
+  for (
+    const [from, recorded, jar] of [
+      ["file:///savepoint/", checkpoint, OLD],
+      ["file:/savepoint/_metadata", checkpoint, OLD],
+      ["/older", undefined, OLD],
+      ["/JOB/chk-9", undefined, NEW],
+      ["/copy", checkpoint, NEW],
+    ] as const
+  ) {
+    const cluster = await application();
+    const control = { ...cluster.control, startDaemons: () => Promise.reject(new Error("crash")) };
+    await assert.rejects(upgradeJob(withJar(NEW), { ...cluster, control }), /crash/);
+    await assert.rejects(resumeJob({}, cluster), /\/savepoint, .*if the job has never run/);
+    const started = (await cluster.store.read())!;
+    await cluster.store.update(started, { progress: { wasSubmitted: true, checkpoint: recorded } });
+    await resumeJob({ from: from.replace("JOB", started.jobId) }, cluster);
+    assert.equal(cluster.world.jar, jar, from);
+  }
+});
+
 Deno.test("upgradeJob() refuses what cannot start before it stops the job", async () => {
   const cluster = await application();
   await cluster.store.update(cluster.first, {

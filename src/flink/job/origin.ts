@@ -1,0 +1,136 @@
+/**
+ * Chooses the savepoint or checkpoint from which the next job of an application starts, or refuses with advice.
+ * @module
+ */
+import { duration } from "../../base/text/phrases.ts";
+import { shortText } from "../../base/text/printable.ts";
+import type { Output } from "../../hosts/host_calls.ts";
+import { type Application, type RestorePoint, runsJob } from "../application.ts";
+import { refusal } from "../errors.ts";
+import type { FlinkInstallation } from "../installation.ts";
+import type { ApplicationHosts } from "./hosts.ts";
+import { type LastState, lastStateOf } from "./last_state.ts";
+import type { ApplicationStore } from "./store.ts";
+import { stateDirectories } from "./traces.ts";
+
+export interface StateAccess {
+  flink: FlinkInstallation;
+  /** Locked by the caller. */
+  store: ApplicationStore;
+  hosts: Pick<ApplicationHosts, keyof ApplicationHosts>;
+  output: Pick<Output, "print" | "printError">;
+}
+
+export type Origin = Partial<RestorePoint> & Pick<Application, "skippedState"> & { path: string };
+
+const START_WITHOUT_STATE =
+  "To start without state, run masterd start-cluster --application -- ARGUMENTS";
+const DAY_MS = 86_400_000;
+
+/** The last state of the job, and why it has failed. The record is read again, because supervisors add to it. */
+export async function examine(
+  started: Application,
+  { store, hosts }: StateAccess,
+): Promise<LastState & { exception?: string }> {
+  const pointer = await store.lastCheckpoint(started);
+  const application = (await store.read())!;
+  const traces = await hosts.traces(application);
+  return { ...lastStateOf(application, { ...traces, pointer }), exception: traces.exception };
+}
+
+/** The next start replaces the record, and with it what is known about the last state. */
+export async function chooseOrigin(
+  application: Application,
+  options: StateAccess & { from?: string },
+): Promise<Origin> {
+  const { from, hosts, output } = options;
+  const chosen = from
+    ? await namedState(application, from, options)
+    : await lastState(application, options);
+  const writtenMs = await hosts.requireState(chosen.path);
+  if (chosen.skippedState) {
+    output.print(`The newest known state of the application is ${shown(chosen.skippedState)}.`);
+  }
+  return { ...chosen, timeMs: chosen.timeMs ?? writtenMs };
+}
+
+async function namedState(
+  application: Application,
+  path: string,
+  access: StateAccess,
+): Promise<Origin> {
+  const { end, progress, origin, originMs, skippedState } = application;
+  // The operator may name a state because the search fails.
+  const last = await lastState(application, access).catch(() => undefined);
+  const left = last ?? end?.restorePoint ?? progress?.checkpoint;
+  const known = [left, { path: origin, timeMs: originMs }].find((one) =>
+    isSameState(path, one?.path)
+  );
+  const newest = last?.skippedState ?? left?.path ?? skippedState ?? origin;
+  return {
+    path,
+    timeMs: known?.timeMs,
+    skippedState: isSameState(path, newest) ? undefined : newest,
+  };
+}
+
+async function lastState(application: Application, access: StateAccess): Promise<Origin> {
+  const { upgrade, origin, originMs, jobId, progress, skippedState } = application;
+  if (upgrade?.savepoint && !runsJob(upgrade.step)) {
+    return { path: upgrade.savepoint, timeMs: upgrade.savepointMs, skippedState };
+  }
+  const state = await examine(application, access);
+  if (state.kind === "found") return state.point;
+  const start = origin ? { path: origin, timeMs: originMs } : undefined;
+  const hasNoState = state.kind === "origin" || state.kind === "unknown" && !state.hasCheckpoint;
+  const isUnread = hasNoState && skippedState && progress?.originNumber === undefined;
+  const ofSkipped = `The job was not seen to read ${shown(origin)}, which was named with --from. ` +
+    `Before that, the newest known state was ${shown(skippedState)}`;
+  if (state.kind === "origin" && isUnread) {
+    throw refusal(`${ofSkipped}. Choose a state with --from`);
+  }
+  if (state.kind === "origin" && start) return start;
+  const notFound =
+    `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. `;
+  if (state.kind === "origin") {
+    throw refusal(`${notFound}It has completed none. ${START_WITHOUT_STATE}`);
+  }
+  const { savepoints } = stateDirectories(application, access.flink);
+  const ofStop =
+    `If it was stopped with a savepoint, look for the newest savepoint-${jobId.slice(0, 6)}-* ` +
+    `in ${
+      shown(savepoints)
+    } or in the directory that you gave to bin/flink stop, and name it with --from. `;
+  if (state.kind === "finished") throw refusal(notFound + ofStop + START_WITHOUT_STATE);
+  const { directory, seen = start } = state;
+  const search =
+    `${notFound}${ofStop}Otherwise take the highest chk-NUMBER with a file _metadata ` +
+    `in ${shown(directory ?? "its directory for checkpoints")}`;
+  if (isUnread) throw refusal(`${search}. ${ofSkipped}`);
+  if (!seen?.path) throw refusal(search);
+  const doubt = hasNoState
+    ? "from which the job was to start: name that if the job has never run"
+    : "which may be outdated or deleted";
+  throw refusal(
+    `${search}. The newest known state is ${shown(seen.path)}, ${doubt}. ${ageOf(seen.timeMs)}`,
+  );
+}
+
+/** Flink and operators write the same path with and without `file:`, further slashes and `_metadata`. */
+export function isSameState(one: string, other: string | undefined): boolean {
+  const plain = (path: string): string =>
+    path.replace(/^file:/, "").replace(/\/+/g, "/").replace(/\/(_metadata)?$/, "");
+  return other !== undefined && plain(one) === plain(other);
+}
+
+export function ageOf(timeMs: number | undefined): string {
+  if (timeMs === undefined) return "The age of this state is unknown";
+  const ageMs = Math.max(0, Date.now() - timeMs);
+  return `This state is ${
+    ageMs < 2 * DAY_MS ? duration(ageMs) : `${Math.floor(ageMs / DAY_MS)} days`
+  } old`;
+}
+
+export function shown(path = ""): string {
+  return shortText(path, 4096);
+}
