@@ -73,8 +73,10 @@ repeat() {
 add_address() {
   local before servers n
   before="$(starts)" servers="$(runs zookeeper)"
-  echo 'masterd.jobmanager.virtual-ip: 10.77.0.100/24' >>"${settings}"
+  # What `init --virtual-ip` writes. Without the second key, doctor warns that the lease is too short.
+  printf 'masterd.jobmanager.%s\n' 'virtual-ip: 10.77.0.100/24' 'virtual-ip-removal: guard' >>"${settings}"
   play
+  masterd 1 doctor
   [[ "$(starts)" == "$((before + 1))" && "$(runs zookeeper)" == "${servers}" ]]
   for n in 1 2 3; do
     masterd 1 switchover "host${n}:8081"
