@@ -119,7 +119,7 @@ keep_failure() { # NAME
     true)"
   printf '\n-- what failed: %s\n' "$1"
   if [[ -n "${from}" ]]; then
-    tail -n "+${from%%:*}" "${stage_log}" | head -n 200
+    sed -n "${from%%:*},+199p" "${stage_log}"
   else
     tail -n 40 "${stage_log}"
   fi
