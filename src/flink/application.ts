@@ -90,7 +90,7 @@ const ApplicationRecord = v.object({
   origin: orAbsent(v.string()),
   /** When the origin was taken. */
   originMs: orAbsent(v.number()),
-  /** The newest known state, if the operator has named another origin. masterd cannot check a remote path for typos. */
+  /** The last state of the previous job, if the operator has named another origin. masterd cannot check a remote path for typos. */
   skippedState: orAbsent(v.string()),
   progress: orAbsent(Progress),
   upgrade: orAbsent(Upgrade),

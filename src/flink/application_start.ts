@@ -124,14 +124,14 @@ async function replaceApplication(
 
 /** Where an application that masterd forgets has left its state. An operator may pass that path to the next one. */
 export function describeLeftState(
-  { end, progress, upgrade, origin }: Application,
+  { end, progress, upgrade, origin, skippedState }: Application,
 ): string | undefined {
   const point = end?.restorePoint;
   if (point?.isFinal) {
     return `The last application has left its state in ${shortText(point.path, 4096)}.`;
   }
-  const ofStop = upgrade?.savepoint === origin ? undefined : upgrade?.savepoint;
-  const known = ofStop ?? progress?.checkpoint?.path ?? point?.path ?? origin;
+  const ofStop = skippedState || upgrade?.savepoint === origin ? undefined : upgrade?.savepoint;
+  const known = ofStop ?? progress?.checkpoint?.path ?? point?.path ?? skippedState ?? origin;
   return known &&
     `The newest known state of the last application is ${
       shortText(known, 4096)

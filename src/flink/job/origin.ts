@@ -21,7 +21,11 @@ export interface StateAccess {
   output: Pick<Output, "print" | "printError">;
 }
 
-export type Origin = Partial<RestorePoint> & Pick<Application, "skippedState"> & { path: string };
+export interface Origin extends Partial<RestorePoint>, Pick<Application, "skippedState"> {
+  path: string;
+  /** Whether the job is known to have completed a checkpoint or savepoint. */
+  hasOwnState?: boolean;
+}
 
 const START_WITHOUT_STATE =
   "To start without state, run masterd start-cluster --application -- ARGUMENTS";
@@ -31,11 +35,15 @@ const DAY_MS = 86_400_000;
 export async function examine(
   started: Application,
   { store, hosts }: StateAccess,
-): Promise<LastState & { exception?: string }> {
+): Promise<LastState & { exception?: string; hasReadOrigin: boolean }> {
   const pointer = await store.lastCheckpoint(started);
   const application = (await store.read())!;
   const traces = await hosts.traces(application);
-  return { ...lastStateOf(application, { ...traces, pointer }), exception: traces.exception };
+  return {
+    ...lastStateOf(application, { ...traces, pointer }),
+    exception: traces.exception,
+    hasReadOrigin: (traces.originNumber ?? application.progress?.originNumber) !== undefined,
+  };
 }
 
 /** The next start replaces the record, and with it what is known about the last state. */
@@ -43,14 +51,11 @@ export async function chooseOrigin(
   application: Application,
   options: StateAccess & { from?: string },
 ): Promise<Origin> {
-  const { from, hosts, output } = options;
+  const { from, hosts } = options;
   const chosen = from
     ? await namedState(application, from, options)
     : await lastState(application, options);
   const writtenMs = await hosts.requireState(chosen.path);
-  if (chosen.skippedState) {
-    output.print(`The newest known state of the application is ${shown(chosen.skippedState)}.`);
-  }
   return { ...chosen, timeMs: chosen.timeMs ?? writtenMs };
 }
 
@@ -60,35 +65,46 @@ async function namedState(
   access: StateAccess,
 ): Promise<Origin> {
   const { end, progress, origin, originMs, skippedState } = application;
+  const recorded = end?.restorePoint ?? progress?.checkpoint;
+  const unknown = { kind: "unknown", hasCheckpoint: Boolean(recorded?.number) } as const;
+  const pending = pendingSavepoint(application);
   // The operator may name a state because the search fails.
-  const last = await lastState(application, access).catch(() => undefined);
-  const left = last ?? end?.restorePoint ?? progress?.checkpoint;
-  const known = [left, { path: origin, timeMs: originMs }].find((one) =>
-    isSameState(path, one?.path)
-  );
-  const newest = last?.skippedState ?? left?.path ?? skippedState ?? origin;
+  const state = pending
+    ? { kind: "origin" } as const
+    : await examine(application, access).catch(() => unknown);
+  const start = pending ?? { path: origin, timeMs: originMs };
+  const found = state.kind === "found" ? state.point : undefined;
+  // A state that may be outdated is not recorded, because a later message would recommend it.
+  const last = hasOwnState(state)
+    ? found?.path
+    : skippedState ?? (state.kind === "origin" ? start.path : undefined);
+  const newest = last ?? recorded?.path;
+  if (newest && !isSameState(path, newest)) {
+    access.output.print(`The newest known state of the application is ${shown(newest)}.`);
+  }
   return {
     path,
-    timeMs: known?.timeMs,
-    skippedState: isSameState(path, newest) ? undefined : newest,
+    timeMs: [found, recorded, start].find((one) => isSameState(path, one?.path))?.timeMs,
+    skippedState: isSameState(path, last) ? undefined : last,
+    hasOwnState: hasOwnState(state),
   };
 }
 
 async function lastState(application: Application, access: StateAccess): Promise<Origin> {
-  const { upgrade, origin, originMs, jobId, progress, skippedState } = application;
-  if (upgrade?.savepoint && !runsJob(upgrade.step)) {
-    return { path: upgrade.savepoint, timeMs: upgrade.savepointMs, skippedState };
-  }
+  const { origin, originMs, jobId, skippedState } = application;
+  const pending = pendingSavepoint(application);
+  const ofSkipped =
+    `The job was not seen to read ${
+      shown(pending?.path ?? origin)
+    }, which was named with --from. ` +
+    `Before that, the last state was ${shown(skippedState)}. Choose a state with --from`;
+  if (pending && skippedState) throw refusal(ofSkipped);
+  if (pending) return pending;
   const state = await examine(application, access);
-  if (state.kind === "found") return state.point;
+  if (state.kind === "found") return { ...state.point, hasOwnState: true };
   const start = origin ? { path: origin, timeMs: originMs } : undefined;
-  const hasNoState = state.kind === "origin" || state.kind === "unknown" && !state.hasCheckpoint;
-  const isUnread = hasNoState && skippedState && progress?.originNumber === undefined;
-  const ofSkipped = `The job was not seen to read ${shown(origin)}, which was named with --from. ` +
-    `Before that, the newest known state was ${shown(skippedState)}`;
-  if (state.kind === "origin" && isUnread) {
-    throw refusal(`${ofSkipped}. Choose a state with --from`);
-  }
+  const isUnread = skippedState && !hasOwnState(state) && !state.hasReadOrigin;
+  if (state.kind === "origin" && isUnread) throw refusal(ofSkipped);
   if (state.kind === "origin" && start) return start;
   const notFound =
     `Found no savepoint or retained checkpoint that is certain to be the last state of job ${jobId}. `;
@@ -108,12 +124,22 @@ async function lastState(application: Application, access: StateAccess): Promise
     `in ${shown(directory ?? "its directory for checkpoints")}`;
   if (isUnread) throw refusal(`${search}. ${ofSkipped}`);
   if (!seen?.path) throw refusal(search);
-  const doubt = hasNoState
-    ? "from which the job was to start: name that if the job has never run"
-    : "which may be outdated or deleted";
+  const doubt = state.hasCheckpoint
+    ? "which may be outdated or deleted"
+    : "from which the job was to start: name that if the job has never run";
   throw refusal(
     `${search}. The newest known state is ${shown(seen.path)}, ${doubt}. ${ageOf(seen.timeMs)}`,
   );
+}
+
+/** The state from which an unfinished upgrade is about to start a job. */
+function pendingSavepoint({ upgrade }: Application): Origin | undefined {
+  if (!upgrade?.savepoint || runsJob(upgrade.step)) return undefined;
+  return { path: upgrade.savepoint, timeMs: upgrade.savepointMs };
+}
+
+function hasOwnState(state: LastState): boolean {
+  return state.kind === "unknown" ? state.hasCheckpoint : state.kind !== "origin";
 }
 
 /** Flink and operators write the same path with and without `file:`, further slashes and `_metadata`. */

@@ -101,7 +101,8 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   }
   let program = application.program ?? refuseUnrecorded();
   await control.requireReady();
-  const { skippedState, ...origin } = await chooseOrigin(application, { ...access, from });
+  const origin = await chooseOrigin(application, { ...access, from });
+  const { path, number = 0, timeMs, skippedState } = origin;
   if (upgrade === undefined) {
     await hosts.requireJars(program, "To resume it with these, run masterd job upgrade");
   } else if (keepsNewVersion({ ...application, upgrade }, origin)) {
@@ -114,7 +115,7 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   // The next steps remove the evidence, and the command may have to be repeated.
   const restorePoint = from
     ? application.end?.restorePoint
-    : { number: 0, ...origin, isFinal: true };
+    : { path, number, timeMs, isFinal: true };
   await store.update(application, {
     end: { ...application.end ?? endedNow("ended"), restorePoint },
   });
@@ -122,15 +123,13 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   if (upgrade) await hosts.install(program, upgrade.to);
   let next = newApplication(
     program.jars ? program : await hosts.program(program.arguments),
-    origin.path,
+    path,
   );
   if (program === upgrade?.from) next = withFormerSettings(next, upgrade, access);
   await store.forgetJob(application);
-  await store.replace(application, { ...next, originMs: origin.timeMs, skippedState });
+  await store.replace(application, { ...next, originMs: timeMs, skippedState });
   output.print(
-    `Resuming the application from ${shown(origin.path)}, as job ${next.jobId}. ${
-      ageOf(origin.timeMs)
-    }.`,
+    `Resuming the application from ${shown(path)}, as job ${next.jobId}. ${ageOf(timeMs)}.`,
   );
   const { failure } = await run(next, access);
   if (failure) {
@@ -144,11 +143,11 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
 
 /** Whether the new job has state of its own, and the operator does not go back to the savepoint. */
 function keepsNewVersion(
-  { upgrade, jobId, end, progress }: Upgrading,
-  { path, isFinal }: Origin,
+  { upgrade, jobId }: Upgrading,
+  { path, hasOwnState }: Origin,
 ): boolean {
   if (upgrade.step !== "starting" || isSameState(path, upgrade.savepoint)) return false;
-  return Boolean(isFinal || progress?.checkpoint || end?.restorePoint?.number) ||
+  return hasOwnState ||
     path.includes(jobId) || path.includes(`savepoint-${jobId.slice(0, 6)}-`);
 }
 

@@ -5,7 +5,7 @@ import {
   newApplication,
   type Program,
 } from "../../../../src/flink/application.ts";
-import { chooseMode } from "../../../../src/flink/application_start.ts";
+import { chooseMode, describeLeftState } from "../../../../src/flink/application_start.ts";
 import { recordProgress } from "../../../../src/flink/job/progress.ts";
 import { ApplicationStore } from "../../../../src/flink/job/store.ts";
 import type { Traces } from "../../../../src/flink/job/traces.ts";
@@ -213,8 +213,37 @@ Deno.test("the last state stays known after remote paths that the job could not 
     for (const from of ["s3://typo/1", "s3://typo/2"]) {
       await assert.rejects(act({ from }, cluster), /not found\)\.?$/);
       await assert.rejects(resumeJob({}, cluster), /s3:..typo.*s3:..b.chk-7.*Nothing was changed/);
+      assert.match(describeLeftState((await cluster.store.read())!)!, /chk-7/);
     }
   }
+});
+
+Deno.test("a resume repeats a named state that was read, or that replaced only a guess", async () => {
+  for (const isFinal of [true, false]) {
+    const cluster = await application();
+    await cluster.store.update(cluster.first, {
+      end: { ...endedNow("failed"), restorePoint: { path: "/chk-7", number: 7, isFinal } },
+    });
+    await resumeJob({ from: "/named" }, cluster);
+    const started = (await cluster.store.read())!;
+    await cluster.store.forgetJob(started);
+    await cluster.store.update(started, { end: endedNow("failed") });
+    cluster.world.ofLater = { finalNumber: 0, originNumber: isFinal ? 5 : undefined };
+    await resumeJob({}, cluster);
+    assert.equal(cluster.runs()[1], `${OLD} --fromSavepoint /named one`);
+  }
+});
+
+Deno.test("giving up an upgrade does not rewind the job to the state of its --from", async () => {
+  const cluster = await application();
+  await cluster.store.update(cluster.first, {
+    end: { ...endedNow("failed"), restorePoint: { path: "/chk-7", number: 7, isFinal: true } },
+  });
+  const control = { ...cluster.control, stopDaemons: () => Promise.reject(new Error("crash")) };
+  await assert.rejects(upgradeJob({ from: "/older" }, { ...cluster, control }), /crash/);
+  await assert.rejects(resumeJob({}, cluster), /older.*chk-7/);
+  await resumeJob({ from: "/chk-7" }, cluster);
+  assert.equal((await cluster.store.read())!.skippedState, undefined);
 });
 
 Deno.test("giving up an upgrade keeps the new version only if its job has state", async () => {
