@@ -15,6 +15,11 @@ export interface Part extends ClusterOptions {
   evictionMs?: number;
   /** A part with a duration runs once. */
   minutes?: number;
+  /**
+   * ZooKeeper must elect its leader within one lease. Beside the servers of all other parts, it can lack the processor
+   * time for that, which would be a second fault. Such parts run after the others.
+   */
+  needsIdleCores?: boolean;
   run(cluster: InitCluster, durationMs: number): Promise<Observation>;
 }
 
@@ -28,7 +33,7 @@ const LOADS = [
 const ROWS: Record<string, Part> = {
   "leader": { evictionMs: 3500, run: (cluster) => loseHost(cluster, "leader", "follower") },
   "leader+zk": { evictionMs: 4250, run: (cluster) => loseHost(cluster, "leader", "leader") },
-  "standby+zk": { run: (cluster) => loseHost(cluster, "standby", "leader") },
+  "standby+zk": { needsIdleCores: true, run: (cluster) => loseHost(cluster, "standby", "leader") },
   "quorum": { run: (cluster) => loseQuorum(cluster, 25_000) },
   "long-quorum": { minutes: 10, run: loseQuorum },
 };
@@ -55,9 +60,12 @@ async function loseHost(
   const followers = cluster.hosts.filter((host) => host !== serverLeader);
   const follower = followers[Math.floor(Math.random() * followers.length)]!;
   const victim = server === "leader" ? serverLeader : follower;
-  await cluster.moveLeader(master === "leader" ? victim : follower);
+  const leader = master === "leader" ? victim : follower;
+  await cluster.moveLeader(leader);
   await settle();
-  if (await cluster.whole() !== serverLeader) return await loseHost(cluster, master, server);
+  // The loss of a host that no longer leads would count as a failover without any delay.
+  const hasRoles = await cluster.whole() === serverLeader && await cluster.leader() === leader;
+  if (!hasRoles) return await loseHost(cluster, master, server);
   return await cluster.observe(async () => {
     await victim.isolate();
     if (master === "standby") await sleep(AFTERMATH_MS);

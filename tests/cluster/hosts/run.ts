@@ -83,10 +83,13 @@ async function main(): Promise<number> {
     "overlaps",
     "baseline ms",
   ]];
-  await inParallel(names, Number(values.parallel), async (name) => {
-    const results = await runPart(name, options).catch((error) => console.error(name, error));
-    rows.push(...results ?? [[name, "FAILED"]]);
-  });
+  const last = names.filter((name) => PARTS[name]!.needsIdleCores);
+  for (const group of [names.filter((name) => !last.includes(name)), last]) {
+    await inParallel(group, Number(values.parallel), async (name) => {
+      const results = await runPart(name, options).catch((error) => console.error(name, error));
+      rows.push(...results ?? [[name, "FAILED"]]);
+    });
+  }
   const count = (wanted: string) => rows.filter(([, result]) => result === wanted).length;
   console.log(`\n${formatTable(rows)}\n\n${count("ok")} passed, ${count("FAILED")} failed`);
   return count("FAILED") > 0 ? 1 : 0;
