@@ -60,12 +60,14 @@ async function loseHost(
   const followers = cluster.hosts.filter((host) => host !== serverLeader);
   const follower = followers[Math.floor(Math.random() * followers.length)]!;
   const victim = server === "leader" ? serverLeader : follower;
-  const leader = master === "leader" ? victim : follower;
-  await cluster.moveLeader(leader);
+  await cluster.moveLeader(master === "leader" ? victim : follower);
   await settle();
+  if (await cluster.whole() !== serverLeader) return await loseHost(cluster, master, server);
   // The loss of a host that no longer leads would count as a failover without any delay.
-  const hasRoles = await cluster.whole() === serverLeader && await cluster.leader() === leader;
-  if (!hasRoles) return await loseHost(cluster, master, server);
+  if (master === "leader" && await cluster.leader() !== victim) {
+    console.log(`${victim.name} has lost leadership before the fault; the round is repeated`);
+    return await loseHost(cluster, master, server);
+  }
   return await cluster.observe(async () => {
     await victim.isolate();
     if (master === "standby") await sleep(AFTERMATH_MS);
