@@ -53,7 +53,7 @@ groups:
           severity: warning
         annotations:
           summary: "The lease of {{ $labels.instance }} is down to {{ $value | humanizeDuration }}"
-          description: "Its heartbeat is not acknowledged: ZooKeeper is slow or out of reach. It stops leading when the lease ends."
+          description: "Its heartbeat is not acknowledged: ZooKeeper is slow or out of reach. It stops leading when the lease ends. See docs/several-hosts.md#failover-time"
 
       # increase() extrapolates, so it can be slightly higher than the actual number, but not lower.
       - alert: MasterdFlapping
@@ -63,7 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.cluster }} changed its leader {{ $value | printf `%.0f` }} times in 15 minutes"
-          description: "`masterd history` tells what ended each leadership."
+          description: "`masterd history` tells what ended each leadership. See docs/findings.md#repeated-moves"
 
       # Clusters with a single master are excluded, because they never have a standby.
       - alert: MasterdStandbyMissing
@@ -82,7 +82,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.cluster }} has no standby"
-          description: "If the leader dies, nobody takes over: the other masters are down, or cannot reach ZooKeeper."
+          description: "If the leader dies, nobody takes over: the other masters are down, or cannot reach ZooKeeper. See docs/findings.md#masters-missing"
 
       - alert: MasterdMasterDown
         expr: up{job="masterd"} == 0
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "The storage of {{ $labels.cluster }} failed"
-          description: "{{ $labels.instance }} could not read or write the storageDir; its log says what failed."
+          description: "{{ $labels.instance }} could not read or write the storageDir; its log says what failed. See docs/findings.md#storage-failing"
 
       - alert: MasterdCommandRestarting
         expr: increase(masterd_command_restarts_total[10m]) >= 3
@@ -116,7 +116,7 @@ groups:
           severity: warning
         annotations:
           summary: "The leader's command ends again and again on {{ $labels.instance }}"
-          description: "What it prints stands in the log directory, in masterd-jobmanager-...-command.log."
+          description: "What it prints stands in the log directory, in masterd-jobmanager-...-command.log. See docs/findings.md#command-failing"
 
       # A leader that no other master can replace stays the leader. The range covers the short runs of its command.
       - alert: MasterdCommandFailing
@@ -167,7 +167,7 @@ groups:
           severity: warning
         annotations:
           summary: "ZooKeeper answers {{ $labels.instance }} slowly"
-          description: "One of a hundred heartbeats takes {{ $value | humanizeDuration }} or longer, more than a tenth of the session timeout."
+          description: "One of a hundred heartbeats takes {{ $value | humanizeDuration }} or longer, more than a tenth of the session timeout. See docs/several-hosts.md#failover-time"
 
   # For Apache Flink, with the ports of masterd.flink.status-port as targets. The alerts above apply, too.
   - name: masterd-flink

@@ -288,7 +288,7 @@ tests:
           - exp_labels: { severity: warning, job: masterd, cluster: a }
             exp_annotations:
               summary: "a changed its leader 4 times in 15 minutes"
-              description: "`masterd history` tells what ended each leadership."
+              description: "`masterd history` tells what ended each leadership. See docs/findings.md#repeated-moves"
     promql_expr_test:
       - expr: count by (alertname, cluster) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 30m
