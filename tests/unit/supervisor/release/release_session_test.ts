@@ -31,6 +31,7 @@ class Crash implements AsyncDisposable {
   readonly killed: string[] = [];
   readonly path: string;
   readonly #directory: TestDirectory;
+  readonly #earlierPipes = openPipes();
 
   static async create(content?: Uint8Array): Promise<Crash> {
     const server = FakeServer.start();
@@ -68,9 +69,18 @@ class Crash implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    // The output of a successful hook is read in the background, so its pipe may close after the release has ended.
+    await until(openPipes, (pipes) => pipes.isSubsetOf(this.#earlierPipes));
     await this.server[Symbol.asyncDispose]();
     await this.#directory[Symbol.asyncDispose]();
   }
+}
+
+/** The IDs of the pipes from child processes, in the table that Deno's leak detection reads. It has no public API. */
+function openPipes(): Set<string> {
+  const { core } = Reflect.get(Deno, Reflect.get(Deno, "internal"));
+  const resources: Record<string, string> = core.resources();
+  return new Set(Object.keys(resources).filter((id) => resources[id] === "childStdout"));
 }
 
 function recordFor(quorum: string): Uint8Array {
