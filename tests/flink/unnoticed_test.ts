@@ -71,6 +71,8 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     assert.match(await flink.masterd("job dismiss other", 1), /No failed job/);
     await flink.masterd("job dismiss broken");
     assert.deepEqual((await status()).failedJobs, []);
+    // The application of the later steps may use the same port.
+    await remove(`failed-${leader.port}`);
   });
   await test.step("stop-cluster finds a daemon that conf no longer lists", async () => {
     const { pid } = (await taskManager())!;
