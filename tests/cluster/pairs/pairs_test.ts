@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
+import { inParallel } from "../../../src/base/async/in_parallel.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { rights, whyNot } from "../../support/hosts/namespaces.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
@@ -16,6 +17,10 @@ const OUTAGE_LIMIT_MS = 30_000;
 const REPAIR_LIMIT_MS = 40_000;
 /** Longer than the session, and than a host check needs to fail. */
 const SETTLE_MS = 14_000;
+/** A pair mostly waits, for about half a minute. */
+const PARALLEL_PAIRS = 3;
+/** Deno cannot attribute a leak to one of several concurrent steps. It still checks the whole test. */
+const CONCURRENT = { sanitizeOps: false, sanitizeResources: false, sanitizeExit: false };
 const SHORT_RUN = ["a busy mount and a switchover", "a dead link and a restart of the master"];
 
 /** With each of these, one host can still serve. */
@@ -85,20 +90,26 @@ async function judge(site: Site, { mayMountTwice }: { mayMountTwice: boolean }):
   assert.deepEqual([...site.overlaps].filter((what) => what !== "mount" || !mayMountTwice), []);
 }
 
-for (const [trouble, begin] of Object.entries(TROUBLES)) {
-  for (const [event, act] of Object.entries({ ...EVENTS, ...FORCING_EVENTS })) {
-    const pair = `${trouble} and ${event}`;
-    if (!shortOrFull(SHORT_RUN.includes(pair), true)) continue;
-    Deno.test(`one host serves after ${pair}${whyNot}`, { ignore: !rights }, async () => {
-      await using site = await Site.start();
-      try {
-        await begin(site);
-        await act(site);
-        await judge(site, { mayMountTwice: trouble === "a busy mount" && event in FORCING_EVENTS });
-      } catch (error) {
-        console.log(site.logs);
-        throw error;
-      }
-    });
+async function runPair(trouble: string, event: string): Promise<void> {
+  await using site = await Site.start();
+  try {
+    await TROUBLES[trouble]!(site);
+    await (EVENTS[event] ?? FORCING_EVENTS[event]!)(site);
+    await judge(site, { mayMountTwice: trouble === "a busy mount" && event in FORCING_EVENTS });
+  } catch (error) {
+    console.log(site.logs);
+    throw error;
   }
 }
+
+Deno.test(`one host serves after each pair${whyNot}`, { ignore: !rights }, async (test) => {
+  const events = Object.keys({ ...EVENTS, ...FORCING_EVENTS });
+  const pairs = Object.keys(TROUBLES)
+    .flatMap((trouble) =>
+      events.map((event) => ({ trouble, event, name: `${trouble} and ${event}` }))
+    )
+    .filter(({ name }) => shortOrFull(SHORT_RUN.includes(name), true));
+  await inParallel(pairs, shortOrFull(1, PARALLEL_PAIRS), async ({ trouble, event, name }) => {
+    await test.step({ ...CONCURRENT, name, fn: () => runPair(trouble, event) });
+  });
+});
