@@ -61,7 +61,7 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
       }`,
     advice: ([first]) =>
       "Check that its host has the files in high-availability.storageDir, and the same version of Flink. " +
-      `Then test it: \`masterd switchover ${first!.name} --force\``,
+      `When it is a standby again, test it: \`masterd switchover ${first!.name} --force\``,
   }),
   rule({
     name: "jobmanagers-crashing",

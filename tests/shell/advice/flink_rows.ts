@@ -8,6 +8,7 @@ import { fakeFlink } from "../../support/flink/fake_flink.ts";
 import { sourceScript } from "../../support/hosts/installation.ts";
 import { run } from "../../support/login_shell.ts";
 import { freePort } from "../../support/ports.ts";
+import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { type Row, type Site, untilFindings } from "./row.ts";
 
@@ -135,7 +136,11 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
         `touch unrecoverable-${(await jobManager(site, "standby")).port}; masterd switchover`,
       );
     },
-    follow: [sh("rm unrecoverable-*"), "masterd switchover"],
+    follow: [
+      sh("rm unrecoverable-*"),
+      (site) => until(() => jobManager(site, "standby"), Boolean),
+      "masterd switchover",
+    ],
   },
   {
     finding: "status-port-closed",

@@ -678,7 +678,7 @@ Daemons of Flink:
       answers.
     remedy: >-
       Check that its host has the files in `high-availability.storageDir`, and the same version of
-      Flink. Then test it with `masterd switchover HOST:PORT --force`.
+      Flink. When it is a standby again, test it with `masterd switchover HOST:PORT --force`.
   rest-unreadable:
     meaning: >-
       The leader's REST API does not list the jobs and TaskManagers, so masterd cannot tell whether
