@@ -39,7 +39,7 @@ function written(home: MasterdHome, pattern: RegExp): Promise<string> {
   return until(() => output(home), (text) => pattern.test(text));
 }
 
-const RUNS_ON = 'echo "pid=$$"; trap "echo term; exit 0" TERM; while :; do sleep 0.02; done';
+const RUNS_ON = 'trap "echo term; exit 0" TERM; echo "pid=$$"; while :; do sleep 0.02; done';
 
 async function pidOf(home: MasterdHome): Promise<number> {
   return Number(/pid=(\d+)/.exec(await written(home, /pid=\d+/))![1]);
@@ -212,7 +212,7 @@ Deno.test("kill -9 of a master also kills its command (T20)", async () => {
 async function workerHome(onLeaderChange: string) {
   const [webuiPort, rpcPort] = freePorts(2) as [number, number];
   const script =
-    'echo "start $MASTERD_ROLE $MASTERD_LEADER_ADDRESS pid=$$"; trap "echo reload" HUP; trap "exit 0" TERM; while :; do sleep 0.02; done';
+    'trap "echo reload" HUP; trap "exit 0" TERM; echo "start $MASTERD_ROLE $MASTERD_LEADER_ADDRESS pid=$$"; while :; do sleep 0.02; done';
   return await MasterdHome.create({
     "conf/flink-conf.yaml": [
       "high-availability: ./factory.js",
