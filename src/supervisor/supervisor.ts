@@ -251,8 +251,8 @@ export class Supervisor implements AsyncDisposable {
   /** Stops the command gracefully and within its stop timeout, and then the guard. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#running?.command.stop(this.#options.command.stopTimeoutMs);
-    await this.#guards[Symbol.asyncDispose]();
     await this.#running?.finished;
+    await this.#guards[Symbol.asyncDispose]();
   }
 
   async #prepare(

@@ -40,6 +40,8 @@ export class GuardPool implements AsyncDisposable {
   readonly #stop = new AbortController();
   /** The guards whose processes may still exist. */
   readonly #links = new Set<GuardLink>();
+  /** The guards that exit by themselves as soon as they have written the last output of their command. */
+  readonly #exiting = new WeakSet<GuardLink>();
   readonly #startLimit: StartLimit;
   readonly #filling: Promise<void>;
   #hasCgroup: boolean | undefined;
@@ -94,6 +96,7 @@ export class GuardPool implements AsyncDisposable {
   release(link: GuardLink, options: { isDone: boolean }): void {
     this.#slot.set({ kind: "empty" });
     if (!options.isDone || link.gone.aborted) return;
+    this.#exiting.add(link);
     const timer = setTimeout(() => link.kill(), this.#options.system.limits.answerMs);
     link.gone.addEventListener("abort", () => clearTimeout(timer), { once: true });
   }
@@ -107,12 +110,12 @@ export class GuardPool implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     this.#stop.abort(new Error("The supervisor was closed"));
     await this.#filling;
-    for (const link of this.#links) link.kill();
+    for (const link of this.#links) if (!this.#exiting.has(link)) link.kill();
     const { answerMs: timeoutMs } = this.#options.system.limits;
     await abandonAfter(() => Promise.all([...this.#links].map((link) => link.exited)), {
       act: "The end of the guard processes",
       timeoutMs,
-    }).catch((error) => this.#options.logger.warn("a guard process cannot be killed", { error }));
+    }).catch((error) => this.#options.logger.warn("a guard process does not exit", { error }));
   }
 
   async #keepFilled(): Promise<void> {

@@ -71,6 +71,16 @@ Deno.test("stop() stops a command with excessive output", async () => {
   assert.ok(Math.max(...sizes) < 1_000_000);
 });
 
+Deno.test("the log has the last output of a command when its supervisor is closed", async () => {
+  await using host = await SupervisedHost.start({
+    command: `trap "seq 500000; echo done; exit" TERM; ${SERVE}`,
+  });
+  await host.supervisor.start(new FakeRunContext(), LIMIT);
+  await host.numbers("self");
+  await host.supervisor[Symbol.asyncDispose]();
+  assert.equal((await Deno.readTextFile(host.logFile)).slice(-5), "done\n");
+});
+
 Deno.test("ended resolves with the exit code of a command that exits immediately", async () => {
   await using host = await SupervisedHost.start({ command: "exit 3" });
   const running = await host.supervisor.start(new FakeRunContext(), LIMIT);

@@ -261,6 +261,37 @@ Deno.test("Supervisor stops its command when it is closed, and starts no new one
   );
 });
 
+/** Reports the end of a stopped command, but does not exit, like a guard that is still writing the log. */
+const linger: typeof obey = (order, guard) => {
+  if (order.kind !== "stop") return obey(order, guard);
+  guard.report({ kind: "ended", code: 0, signal: null, cause: "stop", leftovers: 0 });
+};
+
+for (const when of ["before", "by"]) {
+  Deno.test(`a guard may write the last output of a command that was stopped ${when} the close`, async () => {
+    const own = supervised();
+    own.system.onOrder = linger;
+    const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
+    if (when === "before") await running.stop();
+    const closed = own[Symbol.asyncDispose]();
+    // The spare guard is killed immediately.
+    await until(() => own.system.events, ({ length }) => length > 0);
+    own.system.guards[0]!.end();
+    await closed;
+    assert.deepEqual(own.system.events, ["guard 1 killed"]);
+  });
+}
+
+Deno.test("closing kills a guard that does not exit after its command", async () => {
+  const own = supervised();
+  own.system.onOrder = linger;
+  const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
+  own.system.limits.answerMs = 200;
+  await running.stop();
+  await own[Symbol.asyncDispose]();
+  assert.ok(own.system.events.includes("guard 0 killed"));
+});
+
 for (const act of ["run", "activate"] as const) {
   Deno.test(`the order "${act}" waits until its after-stop hook is recorded, and is not sent if that fails`, async () => {
     const afterStop = { argv: ["umount"] as [string], timeoutMs: 1000 };
