@@ -8,7 +8,7 @@ import { main } from "../../support/daemons/program.ts";
 import { sourceScript } from "../../support/hosts/installation.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
-import { commandsIn, type Row, untilFindings } from "./row.ts";
+import { commandsIn, type Row, untilFindings, untilOnly } from "./row.ts";
 import { LAYOUT, type Service } from "./service.ts";
 
 const ROOT = new URL("../../../", import.meta.url);
@@ -159,6 +159,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
         sourceScript().replace(`'${main.pathname}' "$@"`, other),
       );
       await service.sh(`bin/jobmanager.sh start localhost ${port}`);
+      await untilOnly(service, "different-versions");
     },
     follow: [
       ({ home }) => Deno.writeTextFile(`${home}/masterd`, sourceScript()),

@@ -10,7 +10,7 @@ import { run } from "../../support/login_shell.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { type Row, type Site, untilFindings } from "./row.ts";
+import { type Row, type Site, untilFindings, untilOnly } from "./row.ts";
 
 const START = "masterd start-cluster";
 
@@ -145,11 +145,13 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
   {
     finding: "status-port-closed",
     isSlow: true,
-    cause: (site) =>
-      restartStandby(
+    cause: async (site) => {
+      await restartStandby(
         site,
         `-D masterd.flink.status-port=${freePort()} -D masterd.token-file=missing`,
-      ),
+      );
+      await untilOnly(site, "status-port-closed");
+    },
     follow: ["masterd rolling-restart"],
   },
   {

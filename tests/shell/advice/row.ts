@@ -107,6 +107,14 @@ export async function untilWell(site: Site): Promise<void> {
   await untilFindings(site, (all) => all.every(({ severity }) => severity === "ok"));
 }
 
+/** A daemon reports some findings while it is still starting, and a rolling restart is refused until it has joined. */
+export async function untilOnly(site: Site, finding: string): Promise<void> {
+  await untilFindings(
+    site,
+    (all) => all.every(({ name, severity }) => name === finding || severity === "ok"),
+  );
+}
+
 /** Repeats doctor in this process, which costs a fraction of starting one. */
 export function untilFindings(
   { home }: Site,
