@@ -16,10 +16,10 @@ export interface Part extends ClusterOptions {
   /** A part with a duration runs once. */
   minutes?: number;
   /**
-   * ZooKeeper must elect its leader within one lease. Beside the servers of all other parts, it can lack the processor
-   * time for that, which would be a second fault. Such parts run after the others.
+   * What must arrive within one lease, so that the command keeps running. Beside all other clusters, it can lack the
+   * processor time, which would be a second fault. Only parts with the same value run at the same time.
    */
-  needsIdleCores?: boolean;
+  reliesOn?: "election" | "promises";
   run(cluster: InitCluster, durationMs: number): Promise<Observation>;
 }
 
@@ -33,9 +33,9 @@ const LOADS = [
 const ROWS: Record<string, Part> = {
   "leader": { evictionMs: 3500, run: (cluster) => loseHost(cluster, "leader", "follower") },
   "leader+zk": { evictionMs: 4250, run: (cluster) => loseHost(cluster, "leader", "leader") },
-  "standby+zk": { needsIdleCores: true, run: (cluster) => loseHost(cluster, "standby", "leader") },
-  "quorum": { run: (cluster) => loseQuorum(cluster, 25_000) },
-  "long-quorum": { minutes: 10, run: loseQuorum },
+  "standby+zk": { reliesOn: "election", run: (cluster) => loseHost(cluster, "standby", "leader") },
+  "quorum": { reliesOn: "promises", run: (cluster) => loseQuorum(cluster, 25_000) },
+  "long-quorum": { reliesOn: "promises", minutes: 10, run: loseQuorum },
 };
 
 export const PARTS: Readonly<Record<string, Part>> = {

@@ -83,8 +83,7 @@ async function main(): Promise<number> {
     "overlaps",
     "baseline ms",
   ]];
-  const last = names.filter((name) => PARTS[name]!.needsIdleCores);
-  for (const group of [names.filter((name) => !last.includes(name)), last]) {
+  for (const group of Map.groupBy(names, (name) => PARTS[name]!.reliesOn).values()) {
     await inParallel(group, Number(values.parallel), async (name) => {
       const results = await runPart(name, options).catch((error) => console.error(name, error));
       rows.push(...results ?? [[name, "FAILED"]]);
@@ -112,6 +111,8 @@ async function runPart(name: string, options: Options): Promise<string[][]> {
   const cluster = await InitCluster.start(network, { ...part, failoverTime }).finally(
     turn[Symbol.dispose],
   );
+  // The second turn comes when the clusters that are waiting for their first one have started.
+  if (part.reliesOn) (await starts.take())[Symbol.dispose]();
   const baselines: number[] = [];
   const loseRival = hasRival ? await keepalivedLoss(network) : undefined;
   const [own, rivals]: [Observation[], Observation[]] = [[], []];
