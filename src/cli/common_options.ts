@@ -72,6 +72,7 @@ export const DAEMON_EXIT_CODES = [
   "  70  an invariant is violated: a bug in masterd",
   "  75  under systemd: a file is missing that may appear later in the boot",
   "  78  invalid configuration",
+  " 143  a second SIGTERM ended the stop early",
 ];
 
 /** The exit codes in the help of the commands that only print a part of the configuration. */

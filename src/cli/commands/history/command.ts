@@ -23,7 +23,7 @@ export const HISTORY: Declaration = {
     "  address failed         the leader could not hold a virtual IP address, or its link was down",
     "  storage failed         the leader could not use its state or saved files",
     "  host unfit             another problem of the host, which the log of its master names",
-    "  crashed                the master process died or was replaced",
+    "  crashed                the master process died, was replaced, or was stopped while ZooKeeper was down",
     "  expired                its session expired, but the process still runs or its host is unreachable",
     "  zookeeper unavailable  ZooKeeper did not answer for longer than the lease",
     "  unknown                the cause could not be determined",
