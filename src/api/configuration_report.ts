@@ -7,7 +7,7 @@ const MAX_NAMES = 200;
 export type UnappliedChange = v.InferOutput<typeof UnappliedChange>;
 const UnappliedChange = v.object({
   name: Printable,
-  needs: v.picklist(["correction", "restart", "reload", "program-reload"]),
+  needs: v.picklist(["correction", "spelling", "restart", "reload", "program-reload"]),
 });
 
 /** Only the first, and with a short name: the status of a leader must have room for thousands of workers. */

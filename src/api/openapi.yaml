@@ -915,7 +915,7 @@ components:
         required: [name, needs]
         properties:
           name: { type: string }
-          needs: { enum: [correction, restart, reload, program-reload] }
+          needs: { enum: [correction, spelling, restart, reload, program-reload] }
     Command:
       type: object
       description: Further fields describe it in more detail

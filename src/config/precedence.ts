@@ -64,7 +64,7 @@ function withBucketSettings(given: GivenSettings, warn: (problem: Problem) => vo
   const own = classifySettings(settings, warn);
   const known = new Map(given.known);
   if (own.known.has(KEYS.s3AccessKey.name)) CREDENTIALS.forEach(({ name }) => known.delete(name));
-  return overlay([{ known, withoutEffect }, own]);
+  return overlay([{ ...given, known, withoutEffect }, own]);
 }
 
 /**
@@ -95,13 +95,18 @@ function classifySettings(
     known.set(meaning.name, effective);
   }
   for (const warning of unknownKeyWarnings(unknown)) warn(warning);
-  return { known, withoutEffect };
+  const misspelled = new Map(unknown.flatMap((setting) => {
+    const meant = setting.nearest === undefined ? undefined : lookUpKey(setting.nearest);
+    return meant?.kind === "known" ? [[meant.name, setting] as const] : [];
+  }));
+  return { known, withoutEffect, misspelled };
 }
 
 function overlay(sources: readonly GivenSettings[]): GivenSettings {
   return {
     known: new Map(sources.flatMap(({ known }) => [...known])),
     withoutEffect: new Map(sources.flatMap(({ withoutEffect }) => [...withoutEffect])),
+    misspelled: new Map(sources.flatMap(({ misspelled }) => [...misspelled])),
   };
 }
 

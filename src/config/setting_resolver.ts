@@ -27,6 +27,8 @@ export interface GivenSetting extends InlineValue {
 export interface GivenSettings {
   readonly known: ReadonlyMap<string, GivenSetting>;
   readonly withoutEffect: ReadonlyMap<string, GivenSetting>;
+  /** Settings with unknown keys, by the current name of the key that they resemble. */
+  readonly misspelled: ReadonlyMap<string, GivenSetting>;
 }
 
 /** Resolved values: they are read-only, and those that can be undefined are optional. */

@@ -3,6 +3,7 @@ import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
+import { misspelledKeys } from "./rules/drift_rules.ts";
 import { withoutMaintenance } from "./rules/maintenance_rules.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
 
@@ -63,6 +64,7 @@ export async function waitUntilHealthy(
 /**
  * For a rolling restart, a standby that cannot run its old command is no obstacle if it gets a new one. Standbys are
  * restarted first, so one that still cannot lead afterwards ends the operation before the leader is touched.
+ * A misspelled key is an obstacle, because the cluster would look healthy without the setting.
  */
 export function statusForRestart(snapshot: ClusterSnapshot): ClusterStatus {
   const status = statusOf(snapshot);
@@ -71,6 +73,9 @@ export function statusForRestart(snapshot: ClusterSnapshot): ClusterStatus {
     awaitsNewCommand(configuration)
   );
   const obstacles = status.obstacles.filter(({ name }) => !isCured || name !== "cannot-lead");
+  if (misspelledKeys(withoutMaintenance(snapshot)).length > 0) {
+    obstacles.push(...status.findings.filter(({ name }) => name === "configuration-not-applied"));
+  }
   return { ...status, obstacles };
 }
 

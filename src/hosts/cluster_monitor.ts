@@ -1,3 +1,4 @@
+import type { UnappliedChange } from "../api/configuration_report.ts";
 import { collectStatus, statusForRestart, waitUntilHealthy } from "../diagnosis/cluster_status.ts";
 import { ClusterCollector } from "../diagnosis/collect/cluster_collector.ts";
 import { stateName } from "../diagnosis/ensemble/server_state.ts";
@@ -47,6 +48,8 @@ export interface ClusterLeadership {
   readonly roles: readonly MasterRole[];
   /** Whether the leader runs without ZooKeeper. */
   readonly isOutage: boolean;
+  /** For each master, in the order of `roles`: the changes on its disk. */
+  readonly unapplied: readonly (readonly UnappliedChange[])[];
 }
 
 export interface EnsembleState {
@@ -68,10 +71,10 @@ export async function monitorCluster(
       limitMs: REQUEST_TIMEOUT_MS,
       signal: closed.signal,
     });
+    const masters = snapshot.masters.filter(({ expected }) => expected);
     return {
-      roles: snapshot.masters.filter(({ expected }) => expected).map(({ answer }) =>
-        masterRole(answer)
-      ),
+      roles: masters.map(({ answer }) => masterRole(answer)),
+      unapplied: masters.map(({ configuration }) => configuration?.unapplied ?? []),
       isOutage: failsafeLeader(snapshot, "active") !== undefined,
     };
   };

@@ -86,6 +86,16 @@ export function planChanges(
   return { given: { ...running, known }, applied, needsRestart };
 }
 
+/**
+ * The settings in use that only a misspelled key would remove, such as the command. Other unknown keys do no new harm,
+ * and remain warnings. The role does not matter: a master reports a worker's key sooner than the next heartbeat does.
+ */
+export function lostToMisspelling(running: GivenSettings, wanted: GivenSettings): string[] {
+  return [...wanted.misspelled.keys()].filter((name) =>
+    !wanted.known.has(name) && !isDeepStrictEqual(valueOf(running, name), valueOf(wanted, name))
+  );
+}
+
 function valueOf({ known }: GivenSettings, name: string): string | readonly string[] | undefined {
   const { items, value } = known.get(name) ?? {};
   const written = items ?? value?.trim();

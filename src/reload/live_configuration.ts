@@ -1,6 +1,7 @@
 import { isDeepStrictEqual } from "node:util";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
+import { ConfigError } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import {
   loadConfiguration,
@@ -14,7 +15,7 @@ import {
   reloadConfiguredCluster,
 } from "../diagnosis/collect/configured_cluster.ts";
 import { requireLease } from "../diagnosis/preflight/lease_check.ts";
-import { type Changes, type DaemonRole, planChanges } from "./changes.ts";
+import { type Changes, type DaemonRole, lostToMisspelling, planChanges } from "./changes.ts";
 import { DriftCheck } from "./drift/drift_check.ts";
 
 /** The settings that are in effect in a daemon. Workers do not read the lists of hosts. */
@@ -89,6 +90,7 @@ export class LiveConfiguration {
     const before = await version();
     const wanted = await loadConfiguration(source);
     requireLease(wanted);
+    rejectMisspellings(this.#given, wanted.given);
     const changes = planChanges(this.#given, wanted.given, role);
     const configuration = resolveSettings(changes.given, source);
     const hosts = role === "master"
@@ -98,4 +100,13 @@ export class LiveConfiguration {
     if (await version() !== before) return await this.#read();
     return { ...changes, next: { ...hosts, configuration } };
   }
+}
+
+function rejectMisspellings(running: GivenSettings, wanted: GivenSettings): void {
+  const problems = lostToMisspelling(running, wanted).map((name) => {
+    const { key, place } = wanted.misspelled.get(name)!;
+    const message = `unknown key, so ${name} would no longer be set; correct or remove this key`;
+    return { ...place, key, message };
+  });
+  if (problems.length > 0) throw new ConfigError(problems);
 }

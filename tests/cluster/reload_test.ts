@@ -57,6 +57,13 @@ Deno.test({
       ({ failsafe }) => failsafe?.kind === "ready" && failsafe.members.length === HOSTS,
     );
 
+    await run("sed -i s/jobmanager.command:/jobmanager.comand:/ conf/flink-conf.yaml");
+    assert.match(await run("bin/deploy-cluster.sh 2>&1"), /comand: unknown key/);
+    const restart = await cluster.run(operator, "./masterd rolling-restart");
+    assert.deepEqual([restart.code, restart.lines], [1, []]);
+    assert.match(restart.errors, /misspells masterd\.jobmanager\.command/);
+    await run("sed -i s/comand:/command:/ conf/flink-conf.yaml && bin/deploy-cluster.sh");
+
     const leader = network.hosts.find(({ name }) => before.startsWith(name))!;
     const typo = await cluster.run(
       leader,

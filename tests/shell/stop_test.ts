@@ -225,7 +225,8 @@ Deno.test("stopDaemons() stops a standby before the leader that was started afte
     output: { print, printError: print, progress() {} },
     signal: testTimeout(),
     findOtherUsers: () => Promise.resolve(undefined),
-    readLeadership: () => Promise.resolve({ roles: ["standby", "leader"], isOutage: false }),
+    readLeadership: () =>
+      Promise.resolve({ roles: ["standby", "leader"], isOutage: false, unapplied: [] }),
   });
   assert.equal(code, 0);
   assert.deepEqual(

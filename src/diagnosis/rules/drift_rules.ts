@@ -8,6 +8,8 @@ import { UNIT_MISMATCH } from "./unit_rules.ts";
 const REMEDIES: Readonly<Partial<Record<UnappliedChange["needs"], string>>> = {
   "correction":
     "Run `masterd check-config` on that host and fix the errors, or the next start fails",
+  "spelling": "Run `masterd check-config` on that host and correct or remove the unknown key, " +
+    "or the next start loses the setting",
   "reload": "Run `masterd reload`",
   "program-reload": "Run `masterd program reload` or `masterd program restart`; " +
     "if the program rereads or writes the file itself, list it in masterd.drift.ignore",
@@ -37,11 +39,16 @@ export const DRIFT_RULES: readonly Rule[] = [
       ));
       const invalid = some(invalidDaemons(snapshot));
       const risk = invalid ? `is invalid on ${listed(invalid)}, and ` : "";
-      return `The configuration on disk ${risk}differs from the one in use: ${describe(found)}`;
+      const misspelled = some(misspelledKeys(snapshot));
+      const typo = misspelled ? `misspells ${listed(misspelled)}, and ` : "";
+      return `The configuration on disk ${risk}${typo}differs from the one in use: ${
+        describe(found)
+      }`;
     },
     advice: (changes, snapshot) => {
       const needed = new Set(changes.map(({ needs }) => needs));
       if (needed.has("correction")) return REMEDIES.correction;
+      if (needed.has("spelling")) return REMEDIES.spelling;
       if (needed.has("restart")) return `Run ${restartCommands(snapshot)}`;
       const isRefused = needed.has("program-reload") &&
         answering(snapshot).some(({ status }) => status.validationProblem);
@@ -62,6 +69,12 @@ export function isDrift(finding: { name: string }): boolean {
 export function invalidDaemons(snapshot: ClusterSnapshot): string[] {
   const invalid = unappliedChanges(snapshot).filter(({ needs }) => needs === "correction");
   return [...new Set(invalid.map(({ daemon }) => daemon))];
+}
+
+/** The keys in use that a restart would lose, because they are misspelled on a daemon's disk. */
+export function misspelledKeys(snapshot: ClusterSnapshot): string[] {
+  const misspelled = unappliedChanges(snapshot).filter(({ needs }) => needs === "spelling");
+  return [...new Set(misspelled.map(({ name }) => name))];
 }
 
 /** The keys and files in which these masters differ. */

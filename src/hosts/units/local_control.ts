@@ -3,7 +3,7 @@
  * @module
  */
 import type { Configuration } from "../../config/configuration.ts";
-import { monitorCluster } from "../cluster_monitor.ts";
+import { type ClusterLeadership, monitorCluster } from "../cluster_monitor.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, MasterDaemon } from "../host.ts";
@@ -75,10 +75,8 @@ export async function stopFormerWorkers(
 /** The cluster need not be healthy, because this restart may be its repair. It keeps its leader and its quorum. */
 async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Promise<void> {
   await using cluster = await monitorCluster(operation.configuration, operation);
-  if (daemon.kind === "master" && (await cluster.leadership()).isOutage) {
-    throw new OperationError(
-      "The master was not restarted: the leader runs without ZooKeeper, and needs all masters for that.",
-    );
+  if (daemon.kind === "master") {
+    requireSafeRestart(await cluster.leadership(), operation.masters.indexOf(daemon));
   }
   // The only master has no switchover that would test the program first.
   if (daemon.kind === "master" && operation.masters.length === 1) await validate(daemon, operation);
@@ -96,6 +94,21 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
   if (daemon.kind === "server") await cluster.problems(RECONNECT_MS);
   // A standby with invalid files of the program looks healthy, so they would reach all hosts.
   if (daemon.kind === "master") await validate(daemon, operation);
+}
+
+function requireSafeRestart({ isOutage, unapplied }: ClusterLeadership, masterIndex: number): void {
+  if (isOutage) {
+    throw new OperationError(
+      "The master was not restarted: the leader runs without ZooKeeper, and needs all masters for that.",
+    );
+  }
+  // Other hosts do not count, because a correction reaches one host at a time.
+  const misspelled = unapplied[masterIndex]?.find(({ needs }) => needs === "spelling");
+  if (misspelled !== undefined) {
+    throw new OperationError(
+      `The master was not restarted: its configuration misspells ${misspelled.name}. Correct or remove the unknown key.`,
+    );
+  }
 }
 
 async function validate(

@@ -19,7 +19,7 @@ import type { SessionSource } from "../../coordination/services.ts";
 import { checkLease } from "../../diagnosis/preflight/lease_check.ts";
 import { type Need, optionalNeed, startNeeds } from "../../diagnosis/preflight/start_needs.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
-import { type DaemonRole, planChanges } from "../changes.ts";
+import { type DaemonRole, lostToMisspelling, planChanges } from "../changes.ts";
 import { type FileState, MAIN_FILES, NamedFiles, pathsInConf, stampOf } from "./named_files.ts";
 import {
   comparedText,
@@ -203,6 +203,8 @@ export class DriftCheck {
 
   #changedKeys(given: GivenSettings): UnappliedChange[] {
     const { role, running } = this.#options;
+    const lost = lostToMisspelling(running(), given);
+    if (lost.length > 0) return lost.map((name) => ({ name, needs: "spelling" }));
     const { applied, needsRestart } = planChanges(running(), given, role);
     if (applied.length + needsRestart.length === 0) return [];
     const keys = ALL_KEYS.filter(({ name }) =>

@@ -80,3 +80,15 @@ Deno.test("reload() changes nothing if any file is invalid or has disappeared", 
   assert.equal(master.applied.value, before);
   assert.deepEqual((await master.reload(valid)).applied, ["env.log.level"]);
 });
+
+Deno.test("reload() rejects a misspelled key only if a setting in use would be lost", async () => {
+  await using master = await deployed();
+  await assert.rejects(
+    master.reload(COMMAND.replace("ready", "redy")),
+    /flink-conf.yaml:\d+: masterd.jobmanager.redy: .* masterd.jobmanager.ready would no longer be set/,
+  );
+  const harmless = `${COMMAND}masterd.jobmanager.redy: 1\nmasterd.notfy: mail`;
+  assert.deepEqual(await master.reload(harmless), { applied: [], needsRestart: [] });
+  const { applied } = await master.reload("masterd.jobmanager.command: app 7000");
+  assert.deepEqual(applied, ["masterd.jobmanager.ready"]);
+});

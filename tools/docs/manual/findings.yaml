@@ -596,8 +596,8 @@ Configuration:
       one](operations.md#drift). The change would take effect at the next restart or failover.
     remedy: >-
       `masterd doctor` says which command applies the change: `masterd reload`, `masterd program
-      reload` or `masterd rolling-restart`. If the new configuration is invalid, first fix what
-      `masterd check-config` reports on that host.
+      reload` or `masterd rolling-restart`. If the new configuration is invalid or misspells a key,
+      first fix what `masterd check-config` reports on that host.
   doubtful-configuration:
     meaning: >-
       The configuration on the host of `masterd doctor` is valid, but has warnings.

@@ -4,7 +4,7 @@ import { OperationError } from "../../../hosts/errors.ts";
 import { isProgramStopped } from "../../../hosts/maintenance.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
-import { UsageError } from "../../errors.ts";
+import { printWarnings, UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
 import { completeInstallation } from "../../single_binary.ts";
 import { afterDeployment } from "../../../hosts/program_changes.ts";
@@ -17,6 +17,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
   if (otherMode !== undefined) throw new UsageError("--dry-run cannot be combined with --rollback");
   const loaded = await loadFor(context);
   requireLease(loaded);
+  printWarnings(loaded.warnings, context);
   const { configuration } = loaded;
   await completeInstallation(context);
   return await runOperation(context, configuration, async (operation) => {

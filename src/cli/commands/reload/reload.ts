@@ -4,6 +4,7 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { NOT_FOUND, reloadCluster, type ReloadRow, reloadThisHost } from "../../../hosts/reload.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
+import { printWarnings } from "../../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 
@@ -15,6 +16,7 @@ export async function reload(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
+  if (!context.options.flag("json")) printWarnings(loaded.warnings, context);
   const hasCommand = programOf(configuration.jobmanager.command) !== undefined;
   return await runOperation(context, configuration, async (operation) => {
     if (pid === undefined && !context.options.flag("local")) {

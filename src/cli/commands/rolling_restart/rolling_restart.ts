@@ -13,6 +13,7 @@ import {
 import { SystemdUnits } from "../../../hosts/systemd_restarter.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
+import { printWarnings } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 
@@ -26,6 +27,7 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
     );
   }
   requireLease(loaded);
+  printWarnings(loaded.warnings, context);
   const plan = await restartPlanFor(context, configuration);
   return await runOperation(context, configuration, async (operation) => {
     await using cluster = await monitorCluster(configuration, operation);

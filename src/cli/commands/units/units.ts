@@ -19,7 +19,7 @@ import { isServing } from "../../../hosts/zookeeper_users.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
-import { UsageError } from "../../errors.ts";
+import { printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
 import { completeInstallation } from "../../single_binary.ts";
@@ -54,6 +54,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   const before = await installedVersion(settings);
   const restarts = context.options.flag("restart");
   const starts = restarts || context.options.flag("start");
+  if (starts) printWarnings(loaded.warnings, context);
   if (restarts) await stopFormerWorkers(needs, settings);
   await installUnits(needs, { ...settings, options });
   return await runOperation(context, configuration, async (operation) => {

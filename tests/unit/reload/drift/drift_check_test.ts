@@ -136,3 +136,11 @@ Deno.test("report() says what each change on disk needs, also that of a secret",
   await master.configure("masterd.drift.ignore: command");
   assert.deepEqual(await needs(), ["correction"]);
 });
+
+Deno.test("report() of a master names a misspelled key of the workers", async () => {
+  await using master = await daemon("masterd.taskmanager.command: app");
+  await master.configure("masterd.taskmanager.comand: app");
+  assert.deepEqual((await master.report()).unapplied, [
+    { name: "masterd.taskmanager.command", needs: "spelling" },
+  ]);
+});
