@@ -138,6 +138,11 @@ function unknownKeyWarnings(unknown: readonly UnknownKey[]): Problem[] {
   return [...reported.map(warningOf), { file: unknown[0]!.place.file, message }];
 }
 
+/** For commands that apply a change. Other warnings would repeat at each call what the operator has accepted. */
+export function misspellingWarnings({ misspelled }: GivenSettings): Problem[] {
+  return unknownKeyWarnings([...misspelled].map(([nearest, setting]) => ({ ...setting, nearest })));
+}
+
 function warningOf({ key, place, nearest }: UnknownKey): Problem {
   const hint = nearest === undefined
     ? "check-config lists the known keys"

@@ -1,3 +1,4 @@
+import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { clusterHosts, deployConfiguration, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
@@ -17,7 +18,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
   if (otherMode !== undefined) throw new UsageError("--dry-run cannot be combined with --rollback");
   const loaded = await loadFor(context);
   requireLease(loaded);
-  printWarnings(loaded.warnings, context);
+  printWarnings(misspellingWarnings(loaded.given), context);
   const { configuration } = loaded;
   await completeInstallation(context);
   return await runOperation(context, configuration, async (operation) => {

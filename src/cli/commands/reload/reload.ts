@@ -1,5 +1,6 @@
 import { programOf } from "../../../config/sections/leader_command.ts";
 import { table } from "../../../base/text/table.ts";
+import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { NOT_FOUND, reloadCluster, type ReloadRow, reloadThisHost } from "../../../hosts/reload.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -16,7 +17,7 @@ export async function reload(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
-  if (!context.options.flag("json")) printWarnings(loaded.warnings, context);
+  if (!context.options.flag("json")) printWarnings(misspellingWarnings(loaded.given), context);
   const hasCommand = programOf(configuration.jobmanager.command) !== undefined;
   return await runOperation(context, configuration, async (operation) => {
     if (pid === undefined && !context.options.flag("local")) {

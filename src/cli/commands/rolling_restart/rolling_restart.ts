@@ -1,6 +1,7 @@
 import { longestStartMs } from "../../../config/sections/leader_command.ts";
 import { longestStopMs } from "../../../config/sections/command_configuration.ts";
 import type { Configuration } from "../../../config/configuration.ts";
+import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../../hosts/errors.ts";
@@ -27,7 +28,7 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
     );
   }
   requireLease(loaded);
-  printWarnings(loaded.warnings, context);
+  printWarnings(misspellingWarnings(loaded.given), context);
   const plan = await restartPlanFor(context, configuration);
   return await runOperation(context, configuration, async (operation) => {
     await using cluster = await monitorCluster(configuration, operation);

@@ -1,6 +1,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import type { Configuration } from "../../../config/configuration.ts";
+import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import type { DaemonSettings } from "../../../hosts/daemons/settings.ts";
 import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
@@ -54,7 +55,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   const before = await installedVersion(settings);
   const restarts = context.options.flag("restart");
   const starts = restarts || context.options.flag("start");
-  if (starts) printWarnings(loaded.warnings, context);
+  if (starts) printWarnings(misspellingWarnings(loaded.given), context);
   if (restarts) await stopFormerWorkers(needs, settings);
   await installUnits(needs, { ...settings, options });
   return await runOperation(context, configuration, async (operation) => {
