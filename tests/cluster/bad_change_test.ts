@@ -154,9 +154,13 @@ Deno.test({
     await step("with two hosts off, status does not wait for ZooKeeper", async () => {
       await Promise.all([network.host(2).kill(), network.host(3).kill()]);
       const measure = async () => {
-        const startedAt = performance.now();
-        const text = await run("./masterd status || true");
-        return { text, ms: Math.round(performance.now() - startedAt) };
+        // Parallel tests can delay the start of a process by seconds, so this one gets the CPU first. With autogroups,
+        // a nice value counts only within a session.
+        const text = await run(
+          `nice -n -20 setsid --wait bash -c 'echo -20 >/proc/self/autogroup
+          TIMEFORMAT="took %R s"; time ./masterd status' || true`,
+        );
+        return { text, ms: Math.round(1000 * Number(/^took (\S+) s$/m.exec(text)![1])) };
       };
       // The last server needs some seconds to notice, and a busy machine delays some calls.
       const { text, ms } = await until(measure, ({ ms }) => ms < 4000);

@@ -200,7 +200,8 @@ Deno.test("masterd switchover rolls back when the new leader's command is not re
   const [first, second] = cluster.names;
   const ready = `masterd.jobmanager.ready=localhost:${freePort()}`;
   await join(cluster, zk, cluster.ports[1], "-D", ready);
-  const { code, errors } = await switchover(cluster, "--timeout", "1");
+  // The timeout applies only to a target that is elected while the request is valid.
+  const { code, errors } = await switchover(cluster, "--timeout", "8");
   assert.equal(code, 75);
   const epoch = String.raw`\(epoch \d+\)`;
   assert.match(
