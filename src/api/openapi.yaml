@@ -681,7 +681,7 @@ components:
             level: { enum: [recovering, partial, failing, down, barred] }
             code:
               type: string
-              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, state-access or newer-files
+              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, spelling, state-access or newer-files
             awaits: { type: string, description: The master that has newer files }
             reason: { type: string }
         moves:

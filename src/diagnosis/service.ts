@@ -56,6 +56,9 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
   const outage = commandOutage(status) ??
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
+  if (status.fitness?.code === "spelling") {
+    return unknownService(`${name} leads, but ${status.fitness.reason}`);
+  }
   const isFailing = status.hostCheck?.kind === "failing";
   // Without a command, also with hooks, the check is the only evidence. It may test the program, or only a gateway.
   if (isFailing && status.program === undefined) {

@@ -39,7 +39,13 @@ export function isDefectCause(cause: string | undefined): boolean {
 }
 
 /** What rules read instead of the reason: the part that has the defect, or a case that they treat specially. */
-export const DEFECT_CODES = [...MOVE_CAUSES, "state-access", "newer-files", "cool-down"] as const;
+export const DEFECT_CODES = [
+  ...MOVE_CAUSES,
+  "state-access",
+  "newer-files",
+  "cool-down",
+  "spelling",
+] as const;
 export type DefectCode = typeof DEFECT_CODES[number];
 
 export interface Defect {

@@ -173,7 +173,8 @@ export class RollingRestart {
     await this.#options.cluster.endCoolDowns();
     this.#rejectProblems(
       await this.#options.cluster.problems(),
-      "The cluster is not healthy. Fix it first (masterd start-cluster starts stopped daemons), or use --force.",
+      "The cluster is not healthy. Fix it first (masterd doctor says how; masterd start-cluster starts stopped daemons), " +
+        "or risk an outage with --force.",
     );
   }
 

@@ -142,6 +142,7 @@ export class BoundMaster {
     const isElected = this.role.term !== undefined;
     return {
       isElected,
+      lostKeys: this.options.reloads?.lostKeys,
       hostCheck: this.hostCheck.status.value,
       ...this.options.running()?.reports,
     };

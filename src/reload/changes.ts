@@ -83,7 +83,13 @@ export function planChanges(
     ...running.known.entries().filter(([name]) => !applied.includes(name)),
     ...wanted.known.entries().filter(([name]) => applied.includes(name)),
   ]);
-  return { given: { ...running, known }, applied, needsRestart };
+  // A corrected key may still await a restart, whereas a deleted line shows that the setting is not wanted.
+  const misspelled = new Map(
+    running.misspelled.entries().filter(([name]) =>
+      wanted.misspelled.has(name) || wanted.known.has(name)
+    ),
+  );
+  return { given: { ...running, known, misspelled }, applied, needsRestart };
 }
 
 /**

@@ -27,7 +27,9 @@ export interface AppliedConfiguration extends Pick<ConfiguredCluster, "masters" 
 export type ReloadCheck = (next: Configuration, signal: AbortSignal) => Promise<void>;
 
 /** What the parts of a daemon need to follow reloads. */
-export type Reloads = Pick<LiveConfiguration, "applied" | "checks"> & { drift?: DriftCheck };
+export type Reloads =
+  & Pick<LiveConfiguration, "applied" | "checks">
+  & Partial<Pick<LiveConfiguration, "drift" | "lostKeys">>;
 
 interface Origin {
   role: DaemonRole;
@@ -69,6 +71,12 @@ export class LiveConfiguration {
     this.origin = origin;
     const { configuration } = applied;
     this.drift = new DriftCheck({ ...origin, configuration, running: () => this.#given });
+  }
+
+  /** The keys that this daemon lacks, because they were misspelled at its start. */
+  get lostKeys(): string[] {
+    const { misspelled, known } = this.#given;
+    return [...misspelled.keys()].filter((name) => !known.has(name));
   }
 
   /** Applies the changes that need no restart. If this rejects, nothing has changed. Calls must not overlap. */

@@ -62,6 +62,15 @@ Deno.test({
     const restart = await cluster.run(operator, "./masterd rolling-restart");
     assert.deepEqual([restart.code, restart.lines], [1, []]);
     assert.match(restart.errors, /misspells masterd\.jobmanager\.command/);
+    const standby = network.hosts.find(({ name }) => !before.startsWith(name))!;
+    await cluster.run(
+      standby,
+      `bin/jobmanager.sh stop; bin/jobmanager.sh start ${standby.name} 8081`,
+    );
+    await until(
+      () => run(`./masterd switchover ${standby.name} 2>&1 || true`),
+      (text) => text.includes("started without masterd.jobmanager.command"),
+    );
     await run("sed -i s/comand:/command:/ conf/flink-conf.yaml && bin/deploy-cluster.sh");
 
     const leader = network.hosts.find(({ name }) => before.startsWith(name))!;

@@ -1,3 +1,4 @@
+import { KEYS } from "../../config/keys.ts";
 import { HOST_CHECK_ADVICE } from "../../diagnosis/rules/host_check_rules.ts";
 import type { Defect } from "../../election/fitness.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
@@ -20,6 +21,8 @@ export interface Reports {
   storage?: string;
   /** Why its heartbeats give it no lease. */
   lease?: string;
+  /** The keys that were misspelled at its start. */
+  lostKeys?: readonly string[];
 }
 
 export interface CommandReport {
@@ -57,6 +60,7 @@ export function defectsOf(reports: Reports): Defect[] {
     { level: "barred", cause: "host", ...reports.watchdog };
   return [
     unfenced,
+    spellingDefect(reports),
     electedWithoutDisk,
     ...hindering,
     addressDefect(reports),
@@ -82,6 +86,21 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
     defects.push({ level: "down", cause: "storage", code: "state-access", reason: storage });
   }
   return defects;
+}
+
+/** Such a master would lead without serving. It is not barred, because an unknown key may be intended. */
+function spellingDefect({ lostKeys = [] }: Reports): Defect | undefined {
+  const key = [KEYS.jobmanagerCommand, KEYS.virtualIp].find(({ name }) => lostKeys.includes(name));
+  return key && {
+    // Masters that all lack the address must still replace one whose command fails.
+    level: key === KEYS.virtualIp ? "partial" : "down",
+    cause: "host",
+    code: "spelling",
+    reason: `it has started without ${key.name}, because that key was misspelled`,
+    advice:
+      "Correct or remove the unknown key that `masterd check-config` names, and deploy the change. " +
+      "Then run `masterd reload` and `masterd rolling-restart`",
+  };
 }
 
 function diskDefect({ reason, advice }: DefectText): Defect {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { defectsOf } from "../../../src/master/policy/defects.ts";
 import { LiveConfiguration } from "../../../src/reload/live_configuration.ts";
 import { clusterConf } from "../../support/daemons/masterd_home.ts";
 
@@ -7,7 +8,7 @@ const { signal } = new AbortController();
 const COMMAND = "masterd.jobmanager.command: app 7000\nmasterd.jobmanager.ready: 7000\n";
 
 /** A master whose `conf` is a link that each deployment replaces. */
-async function deployed() {
+async function deployed(initial = COMMAND) {
   const homeDir = await Deno.makeTempDir();
   const source = {
     homeDir,
@@ -25,13 +26,15 @@ async function deployed() {
     await Deno.symlink(version, `${homeDir}/next`);
     await Deno.rename(`${homeDir}/next`, source.confDir);
   };
-  await deploy(COMMAND);
+  await deploy(initial);
   const live = await LiveConfiguration.open(await loadConfiguration(source), {
     role: "master",
     source,
   });
   return {
     applied: live.applied,
+    defects: () =>
+      defectsOf({ isElected: true, lostKeys: live.lostKeys }).map(({ level }) => level),
     reload: (...files: Parameters<typeof deploy>) =>
       deploy(...files).then(() => live.reload(signal)),
     [Symbol.asyncDispose]: () => Deno.remove(homeDir, { recursive: true }),
@@ -91,4 +94,22 @@ Deno.test("reload() rejects a misspelled key only if a setting in use would be l
   assert.deepEqual(await master.reload(harmless), { applied: [], needsRestart: [] });
   const { applied } = await master.reload("masterd.jobmanager.command: app 7000");
   assert.deepEqual(applied, ["masterd.jobmanager.ready"]);
+});
+
+Deno.test("a master that has started with a misspelled command is down until the line is deleted", async () => {
+  await using master = await deployed("masterd.jobmanager.comand: app");
+  assert.deepEqual(master.defects(), ["down"]);
+  await master.reload("masterd.jobmanager.command: app");
+  assert.deepEqual(master.defects(), ["down"]);
+  await master.reload("");
+  assert.deepEqual(master.defects(), []);
+});
+
+Deno.test("a misspelled key impairs a master only if its command or address is lost", async () => {
+  await using spare = await deployed(
+    `${COMMAND}masterd.jobmanager.comand: old\nmasterd.notfy: mail`,
+  );
+  assert.deepEqual(spare.defects(), []);
+  await using lacking = await deployed(`${COMMAND}masterd.jobmanager.virtal-ip: 10.0.0.9/24`);
+  assert.deepEqual(lacking.defects(), ["partial"]);
 });

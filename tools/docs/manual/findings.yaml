@@ -593,7 +593,9 @@ Configuration:
   configuration-not-applied:
     meaning: >-
       A setting or a file has changed on disk, but a daemon or the program [still uses the old
-      one](operations.md#drift). The change would take effect at the next restart or failover.
+      one](operations.md#drift). A setting would take effect at the next start of the daemon, and
+      a file of the program also at a failover. As an exception, a [misspelled
+      key](operations.md#a-misspelled-key) blocks a reload and a rolling restart.
     remedy: >-
       `masterd doctor` says which command applies the change: `masterd reload`, `masterd program
       reload` or `masterd rolling-restart`. If the new configuration is invalid or misspells a key,
