@@ -2,6 +2,7 @@ import { awaitsNewCommand } from "../api/configuration_report.ts";
 import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
+import { hasLostCommand } from "./rules/command.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
 import { misspelledKeys } from "./rules/drift_rules.ts";
 import { withoutMaintenance } from "./rules/maintenance_rules.ts";
@@ -72,7 +73,12 @@ export function statusForRestart(snapshot: ClusterSnapshot): ClusterStatus {
     answer.kind !== "master" || answer.status.cannotLead === undefined ||
     awaitsNewCommand(configuration)
   );
-  const obstacles = status.obstacles.filter(({ name }) => !isCured || name !== "cannot-lead");
+  const regainsCommand = snapshot.masters.some(({ answer, configuration }) =>
+    answer.kind === "master" && hasLostCommand(answer.status) && awaitsNewCommand(configuration)
+  );
+  const obstacles = status.obstacles.filter(({ name }) =>
+    !(isCured && name === "cannot-lead") && !(regainsCommand && name === "command-failing")
+  );
   if (misspelledKeys(withoutMaintenance(snapshot)).length > 0) {
     obstacles.push(...status.findings.filter(({ name }) => name === "configuration-not-applied"));
   }

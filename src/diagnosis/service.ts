@@ -3,7 +3,7 @@ import type { NodeStatus } from "../api/status.ts";
 import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
 import { ownStatus } from "./collect/master_status.ts";
-import { commandOf } from "./rules/command.ts";
+import { commandOf, hasLostCommand } from "./rules/command.ts";
 import {
   answering,
   type AnsweringMaster,
@@ -57,7 +57,8 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
   if (status.fitness?.code === "spelling") {
-    return unknownService(`${name} leads, but ${status.fitness.reason}`);
+    const reason = `${name} leads, but ${status.fitness.reason}`;
+    return hasLostCommand(status) ? down(reason, snapshot) : unknownService(reason);
   }
   const isFailing = status.hostCheck?.kind === "failing";
   // Without a command, also with hooks, the check is the only evidence. It may test the program, or only a gateway.

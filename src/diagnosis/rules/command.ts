@@ -41,6 +41,15 @@ export function commandOf(
   };
 }
 
+/** Whether a master leads without its command, because the key was misspelled at its start. */
+export function hasLostCommand({ role, fitness }: MasterStatus): boolean {
+  return role === "leader" && fitness?.code === "spelling" && fitness.level === "down";
+}
+
+export const SPELLING_ADVICE =
+  "Correct or remove the unknown key that `masterd check-config` names, and deploy the change. " +
+  "Then run `masterd reload` and `masterd rolling-restart`";
+
 /** Why the state that a master keeps is degraded; undefined if it is not. */
 export function stateProblem({ state }: Pick<MasterStatus, "state">): string | undefined {
   if (state?.kind !== "degraded") return undefined;
@@ -76,6 +85,7 @@ export const RAISE_READY_TIMEOUT = "If the command needs longer to start, raise 
 
 /** What to do about a command that fails. Never to start it: a master may do so at any moment, on the same data. */
 export function commandAdvice({ name, status }: { name: string; status: MasterStatus }): string {
+  if (hasLostCommand(status)) return SPELLING_ADVICE;
   const { reason } = commandOf(status) ?? {};
   if (fields(status.command?.lastEnd).cause === "deadline") {
     return "Check that this master reaches ZooKeeper, and that ZooKeeper writes fast enough (masterd quorum-status)";

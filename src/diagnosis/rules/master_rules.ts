@@ -14,6 +14,7 @@ import {
   commandFailure,
   commandLog,
   commandOf,
+  hasLostCommand,
   RAISE_READY_TIMEOUT,
   sandboxHint,
 } from "./command.ts";
@@ -276,7 +277,10 @@ function failing(snapshot: ClusterSnapshot): AnsweringMaster[] {
       (command?.kind === "starting" || command?.isReady === false) && (command.restarts ?? 0) > 0;
   };
   const masters = answering(snapshot);
-  return [...masters.filter(isRetrying), ...(hasLeader ? [] : masters.filter(isCoolingDown))];
+  return [
+    ...masters.filter((master) => isRetrying(master) || hasLostCommand(master.status)),
+    ...(hasLeader ? [] : masters.filter(isCoolingDown)),
+  ];
 }
 
 function isCoolingDown({ status }: AnsweringMaster): boolean {
@@ -284,6 +288,7 @@ function isCoolingDown({ status }: AnsweringMaster): boolean {
 }
 
 function failure({ name, status }: AnsweringMaster): string {
+  if (hasLostCommand(status)) return `${name} (${status.fitness?.reason})`;
   return `${name} (${commandFailure(commandOf(status) ?? { kind: "unknown" })})`;
 }
 

@@ -1,4 +1,5 @@
 import { KEYS } from "../../config/keys.ts";
+import { SPELLING_ADVICE } from "../../diagnosis/rules/command.ts";
 import { HOST_CHECK_ADVICE } from "../../diagnosis/rules/host_check_rules.ts";
 import type { Defect } from "../../election/fitness.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
@@ -97,9 +98,7 @@ function spellingDefect({ lostKeys = [] }: Reports): Defect | undefined {
     cause: "host",
     code: "spelling",
     reason: `it has started without ${key.name}, because that key was misspelled`,
-    advice:
-      "Correct or remove the unknown key that `masterd check-config` names, and deploy the change. " +
-      "Then run `masterd reload` and `masterd rolling-restart`",
+    advice: SPELLING_ADVICE,
   };
 }
 

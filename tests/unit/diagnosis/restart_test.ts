@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import { ConfigurationReport } from "../../../src/api/configuration_report.ts";
 import { statusForRestart } from "../../../src/diagnosis/cluster_status.ts";
+import { judgeService } from "../../../src/diagnosis/service.ts";
 import { cluster, withStandby } from "../../support/examples/snapshots.ts";
 import { serverRestart } from "../../../src/diagnosis/rules/remedies.ts";
 import { scriptPath } from "../../../src/os/own_program.ts";
@@ -53,4 +54,22 @@ Deno.test("the advice to restart a ZooKeeper server fits the installation", () =
     scriptPath("zookeeper.sh", { kind: "system", directory: "/usr/lib/masterd" }),
     "/usr/lib/masterd/bin/zookeeper.sh",
   );
+});
+
+Deno.test("a leader that has lost its command to a typo is an outage, which a restart may repair", () => {
+  const fitness = { kind: "impaired", level: "down", code: "spelling", reason: "a typo" } as const;
+  const judge = (unapplied: object[]) => {
+    const { snapshot } = statusWith([{ unapplied }]);
+    const masters = snapshot.masters.map(({ answer, ...master }) => ({
+      ...master,
+      answer: answer.kind === "master"
+        ? { ...answer, status: { ...answer.status, fitness } }
+        : answer,
+    }));
+    return statusForRestart({ ...snapshot, masters });
+  };
+  const { snapshot, obstacles } = judge([]);
+  assert.match(judgeService(snapshot).sentence, /is down.* a typo/);
+  assert.deepEqual(obstacles.map(({ name }) => name), ["command-failing"]);
+  assert.deepEqual(judge([{ name: "masterd.jobmanager.command", needs: "restart" }]).obstacles, []);
 });

@@ -9,7 +9,8 @@ Program and addresses:
     remedy: >-
       Read the end of `masterd-jobmanager-HOST-PORT-command.log` in the log directory of that host,
       and fix the cause. masterd [starts the command again](program.md#start-health-and-restart) by
-      itself. Do not start it by hand, because a master may start a second copy at any moment.
+      itself. Do not start it by hand, because a master may start a second copy at any moment. If
+      the finding names a misspelled key, [correct it](operations.md#a-misspelled-key) instead.
   command-not-stopped:
     meaning: >-
       A master could not kill all processes of its last command, or its `after-stop` hook keeps
