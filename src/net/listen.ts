@@ -1,7 +1,7 @@
 import process from "node:process";
 import type { TLSSocket } from "node:tls";
 import type { Logger } from "../base/log/logger.ts";
-import { resetConnection } from "./tcp_reset.ts";
+import { abortWrites, resetConnection } from "./tcp_reset.ts";
 import {
   CHECKS_CLIENT_CERTIFICATES,
   closedInHandshake,
@@ -140,7 +140,7 @@ function listenTcp(
         return {
           remoteAddr,
           reset: () => resetConnection(tcp),
-          ...accepted(stuck?.track(plain, hostname) ?? plain, open),
+          ...accepted(stuck?.track(plain, hostname, () => abortWrites(tcp)) ?? plain, open),
         };
       }
     },

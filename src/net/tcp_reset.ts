@@ -4,6 +4,7 @@ import { cString, libc, readKernelFile } from "../os/libc.ts";
 export type Addresses = Pick<Deno.TcpConn, "localAddr" | "remoteAddr">;
 
 const [AF_INET, AF_INET6] = [2, 10];
+const SHUT_WR = 1;
 /** A struct sockaddr of the family AF_UNSPEC. */
 const NO_ADDRESS = new Uint8Array(16);
 
@@ -22,6 +23,12 @@ const SEARCH_BURST = 4;
 export function resetConnection(connection: Addresses): void {
   const fd = descriptorOf(connection);
   if (fd !== undefined) libc().connect(fd, NO_ADDRESS, NO_ADDRESS.length);
+}
+
+/** Makes a blocked write fail. Unlike after a reset, the peer can still read what the kernel has accepted. */
+export function abortWrites(connection: Addresses): void {
+  const fd = descriptorOf(connection);
+  if (fd !== undefined) libc().shutdown(fd, SHUT_WR);
 }
 
 /** Undefined if the connection has ended. The result is valid only until the next `await`. */

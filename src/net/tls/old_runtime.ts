@@ -7,7 +7,10 @@ import { writeAll } from "../../base/bytes.ts";
 const MAX_STUCK_PER_ADDRESS = 64;
 const COPY_BYTES = 32 * 1024;
 
-/** Closing does not cancel a write, so a client that does not read keeps its file descriptor in use. */
+/**
+ * Closing does not cancel a write, so a client that does not read would keep its file descriptor in use. Such a write
+ * is aborted. It is also counted, because the search for its descriptor can pause among many connections.
+ */
 export class StuckWrites {
   readonly #counts = new Map<string, number>();
 
@@ -16,7 +19,7 @@ export class StuckWrites {
     return (this.#counts.get(address) ?? 0) >= MAX_STUCK_PER_ADDRESS;
   }
 
-  track(socket: ByteSocket, address: string): ByteSocket {
+  track(socket: ByteSocket, address: string, abortWrite: () => void): ByteSocket {
     let writing: Promise<number> | undefined;
     return {
       ...socket,
@@ -24,6 +27,7 @@ export class StuckWrites {
       close: () => {
         socket.close();
         if (writing === undefined) return;
+        abortWrite();
         this.#add(address, 1);
         // The writer gets the error.
         writing.finally(() => this.#add(address, -1)).catch(() => {});

@@ -125,7 +125,7 @@ Deno.test("a server disconnects a client that does not read its events", async (
   await server.stop();
 });
 
-Deno.test("the socket of a client that does not read counts toward its limit until it is free", async () => {
+Deno.test("the socket of a client that does not read is free after its session has expired", async () => {
   const settings = { maxConnectionsPerAddress: 2, tickTimeMs: 100 };
   await using server = await EmbeddedServer.start({ settings });
   const { client: deaf } = await RawZooKeeper.open(server.port, { timeoutMs: 2000 });
@@ -139,13 +139,7 @@ Deno.test("the socket of a client that does not read counts toward its limit unt
     );
   await deaf.send(...Array.from({ length: 20 }, (_, at) => get(at)));
   await until(() => server.log, (log) => log.includes("sessions expired"));
-  // Later versions end a blocked write with its socket, which is then free while the client is connected.
   using _deaf = deaf;
-  if (Deno.version.deno.startsWith("2.6.")) {
-    using _ = (await RawZooKeeper.open(server.port)).client;
-    await assert.rejects(RawZooKeeper.open(server.port), /hung up/);
-    deaf[Symbol.dispose]();
-  }
   await until(async () => {
     const first = await RawZooKeeper.open(server.port).catch(() => undefined);
     const second = await RawZooKeeper.open(server.port).catch(() => undefined);

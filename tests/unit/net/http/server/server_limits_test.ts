@@ -72,7 +72,7 @@ Deno.test("HttpServer closes silent, slow and idle connections", async () => {
   assert.match(await exchange(idle, "GET / HTTP/1.1\r\n\r\n"), /^HTTP\/1.1 200/);
 });
 
-Deno.test("HttpServer cancels the response for a client that does not read", async () => {
+Deno.test("HttpServer cancels the response and frees the socket of a client that does not read", async () => {
   let isCanceled = false;
   const body = new ReadableStream({
     pull: (controller) => controller.enqueue(new Uint8Array(1_000_000)),
@@ -83,8 +83,12 @@ Deno.test("HttpServer cancels the response for a client that does not read", asy
     timeouts: { idleMs: 200 },
     answer: () => new Response(body, { headers }),
   });
-  using _ = await send(server, LAST);
+  using client = await send(server, "");
+  const served = { localAddr: client.remoteAddr, remoteAddr: client.localAddr };
+  await until(() => descriptorOf(served), (fd) => fd !== undefined);
+  await client.write(encode(LAST));
   await until(() => isCanceled, Boolean);
+  await until(() => descriptorOf(served), (fd) => fd === undefined);
 });
 
 /** A server with one stream of events, and a client that has read its head. */
