@@ -1,4 +1,5 @@
 import { setTimeout as sleep } from "node:timers/promises";
+import type { MasterStatus } from "../../../src/diagnosis/collect/master_status.ts";
 import type { Machines } from "./machines.ts";
 import { serverMode } from "./server_mode.ts";
 import type { Effect, Limits, RunRecord } from "./record.ts";
@@ -6,6 +7,7 @@ import { type Condition, has, hostsUp, type Setup, type Situation } from "./situ
 
 /** The end of a repeated problem is reported after 60 s, and may then wait 30 s for its turn. */
 const ALL_CLEAR_MS = 100_000;
+const HEALTH_ROUND_MS = 20_000;
 
 interface RunOptions {
   /** By default, the first host that is up. */
@@ -102,27 +104,52 @@ export class Cluster implements Situation {
   ): Promise<boolean> {
     const wait = { subject, from: Date.now(), isMet: await within(limitMs, isMet) };
     this.record.add("wait", wait);
-    if (!wait.isMet) await this.run("timeout 30 ./masterd doctor");
-    return wait.isMet;
+    if (wait.isMet) return true;
+    await this.run("timeout 30 ./masterd doctor");
+    console.log(`Timed out waiting for ${subject}:\n${this.record.last("operation")?.output}`);
+    return false;
   }
 
   async awaitHealth(): Promise<void> {
-    await this.expect(
-      "a healthy status",
-      0,
-      () => this.run(`./masterd status --wait=${this.limits.quorumMs / 1000}`),
-    );
+    await this.expect("a healthy status", this.limits.quorumMs - HEALTH_ROUND_MS, async () => {
+      if (await this.run(`./masterd status --wait=${HEALTH_ROUND_MS / 1000}`)) return true;
+      await this.#removeChangesOfFailsafeMode();
+      return false;
+    });
+  }
+
+  /**
+   * A leader that is replaced in failsafe mode reports its unsaved files as originals until an operator moves them away.
+   * Originals with any other cause stay, and fail the run.
+   */
+  async #removeChangesOfFailsafeMode(): Promise<void> {
+    for (const host of this.setup.hasFiles ? this.setup.masters : []) {
+      if ((await this.#statusOf(host))?.stateAccess?.files?.kind !== "originals") continue;
+      const log = await this.machines.ssh("cat /opt/masterd/log/*standalonesession*.log", {
+        host,
+        user: this.user,
+      });
+      const lastTerm = log.output.split("command started").at(-1)!;
+      if (/failsafe mode is active.*cannot save the files/s.test(lastTerm)) {
+        await this.run("rm -r /srv/app/data", { host });
+      }
+    }
+  }
+
+  async #statusOf(host: number): Promise<MasterStatus | undefined> {
+    const { output } = await this.machines.ssh(`curl -s -m 10 host${host}:8081/api/v1/status`, {
+      host,
+      user: this.user,
+    });
+    return output.startsWith("{") ? JSON.parse(output) : undefined;
   }
 
   /** Follows the advice of the warnings that outlast their fault. */
   async clearWarnings(): Promise<void> {
     if (this.record.last("status")?.severity === "ok") return;
+    await this.#removeChangesOfFailsafeMode();
     for (const host of this.setup.hasFiles ? this.setup.masters : []) {
-      const { output } = await this.machines.ssh(`curl -s host${host}:8081/api/v1/status`, {
-        host,
-        user: this.user,
-      });
-      const paths: string[] = output.startsWith("{") && JSON.parse(output).filesLeftBehind || [];
+      const paths = (await this.#statusOf(host))?.filesLeftBehind ?? [];
       if (paths.length > 0) await this.run(`rm -r ${paths.join(" ")}`, { host });
     }
     if (await this.run("./masterd status --json | grep -o repeated-moves")) {
