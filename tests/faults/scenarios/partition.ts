@@ -67,15 +67,17 @@ export const partitionScenario: Scenario = (context, setting) => {
 };
 
 /** A short partition causes no failover. */
-export const briefPartitionScenario: Scenario = (context, setting) => [
-  inTurn(
+export const briefPartitionScenario: Scenario = (context, setting) => [{
+  ...inTurn(
     context,
     clusterOptions(context, setting),
     LINK_FAULTS.map((link) => (
       { title: `${link.title}, briefly`, run: (cluster) => partitionBrieflyOnce(cluster, link) }
     )),
   ),
-];
+  // A session of 2 s leaves 240 ms for delays, which the start of another cluster's JVMs can use up.
+  isTimed: setting.sessionTimeoutMs < 10_000,
+}];
 
 /** Partitions the leader until another master leads. */
 export async function partitionOnce(
