@@ -199,6 +199,23 @@ Deno.test("clients cannot use up a low limit of file descriptors", async () => {
   assert.equal((await master.stop()).code, 0);
 });
 
+Deno.test("a burst of clients reuses the file descriptors of the connections that it displaces", async () => {
+  const port = freePort();
+  await using home = await factoryHome();
+  const address = ["--host", "localhost", "--webui-port", `${port}`];
+  const master = home.startWithOpenFiles(100, "jobmanager", ...address);
+  await master.waitForLine(LEADING);
+  using crowd = new DisposableStack();
+  master.signal("SIGSTOP");
+  for (let count = 0; count < 70; count++) crowd.use(await Deno.connect({ port }));
+  master.signal("SIGCONT");
+  assert.equal((await get(port, "/leader")).status, 200);
+  // A new descriptor gets the lowest free number, so the numbers show how many were in use.
+  const numbers = [...Deno.readDirSync(`/proc/${master.pid}/fd`)].map(({ name }) => Number(name));
+  // Those above the limit were inherited.
+  assert.deepEqual(numbers.filter((number) => number >= 80 && number < 100), []);
+});
+
 Deno.test("an invalid configuration is reported before any port is bound or file written, exit code 78", async () => {
   const cases: [files: Record<string, string>, message: RegExp][] = [
     [{ "conf/flink-conf.yaml": "high-availability: zookeper\n" }, /flink-conf\.yaml:1: .*zookeper/],

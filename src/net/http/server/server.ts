@@ -18,6 +18,12 @@ const TIMEOUTS: Timeouts = { headMs: 10_000, idleMs: 300_000, lingerMs: 5000 };
 const NO_LIMITS = { maxConnections: Infinity, maxConnectionsPerAddress: Infinity };
 /** After a connection could not be accepted, for example because all file descriptors are in use. */
 const ACCEPT_RETRY_DELAY_MS = 100;
+/**
+ * A closed socket keeps its descriptor until the event loop has cancelled its read, and accept() does not return to the
+ * event loop while clients wait. Without pauses, a burst would use up the descriptors. On Deno 2.6, setImmediate()
+ * does not always free them.
+ */
+const DISPLACED_PER_PAUSE = 8;
 
 export interface HttpServerOptions {
   /** The address to listen on; by default, all IPv6 and IPv4 addresses of this host. */
@@ -52,6 +58,7 @@ export class HttpServer implements AsyncDisposable {
   readonly #closing = new AbortController();
   readonly #accepting: Promise<void>;
   #closed: Promise<void> | undefined;
+  #displacedSincePause = 0;
 
   /**
    * @throws {Deno.errors.AddrInUse} if the port is taken
@@ -82,6 +89,9 @@ export class HttpServer implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         this.#serve(await this.#listener.accept(), context);
+        if (this.#displacedSincePause < DISPLACED_PER_PAUSE) continue;
+        this.#displacedSincePause = 0;
+        await sleep(1, signal);
       } catch (error) {
         if (signal.aborted) return;
         this.#clientLog.warn("cannot accept a client", { port: this.port, error: error as Error });
@@ -98,6 +108,7 @@ export class HttpServer implements AsyncDisposable {
       const fields = { port, client: displaced.address, ...this.#options.limits };
       this.#clientLog.warn("too many connections, closing the oldest", fields);
       displaced.close();
+      this.#displacedSincePause++;
     }
     const serving: Promise<void> = connection.serve().catch((error) => {
       // Clients go away at any time, and TCP health checks do so during the handshake.
