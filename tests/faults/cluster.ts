@@ -170,9 +170,9 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Waits until ZooKeeper accepts a session, which requires a quorum. */
-  async untilZooKeeperServes(): Promise<void> {
+  async untilZooKeeperServes(address: string = this.address): Promise<void> {
     const signal = testTimeout();
-    await using _zk = await connect(this.address, { signal });
+    await using _zk = await connect(address, { signal });
   }
 
   /** Waits until one master leads with a running command, and all others are standbys. */

@@ -35,6 +35,11 @@ export function clusterOptions(
   return { program, clock, ...setting, masters: 2, ...further };
 }
 
+/** Whether the load of other clusters can use up the lease, which would be a second fault. */
+export function hasShortSession({ sessionTimeoutMs }: Setting): boolean {
+  return sessionTimeoutMs < 10_000;
+}
+
 /** A job that injects several kinds of faults in turn into one cluster, and reports each kind. */
 export function inTurn(
   { report, runs = 2 }: ScenarioContext,

@@ -13,7 +13,7 @@ import {
 } from "../faults.ts";
 import type { Master } from "../master.ts";
 import { judgeFailover, judgeNoFailover, type Outcome } from "../outcome.ts";
-import { clusterOptions, inTurn, type Scenario } from "../scenario.ts";
+import { clusterOptions, hasShortSession, inTurn, type Scenario } from "../scenario.ts";
 
 /** Duration of a short partition, as a fraction of the remaining lease. */
 const SHORT = 0.7;
@@ -63,7 +63,7 @@ export const partitionScenario: Scenario = (context, setting) => {
       { title: `follower's link: ${mode}`, run: (cluster) => partitionFollowerOnce(cluster, mode) }
     )),
   );
-  return [links, quorumLinks];
+  return [links, { ...quorumLinks, isTimed: hasShortSession(setting) }];
 };
 
 /** A short partition causes no failover. */
@@ -76,7 +76,7 @@ export const briefPartitionScenario: Scenario = (context, setting) => [{
     )),
   ),
   // A session of 2 s leaves 240 ms for delays, which the start of another cluster's JVMs can use up.
-  isTimed: setting.sessionTimeoutMs < 10_000,
+  isTimed: hasShortSession(setting),
 }];
 
 /** Partitions the leader until another master leads. */
@@ -117,11 +117,14 @@ export async function partitionFollowerOnce(
   mode: "drop" | "hold-requests" | "hold-replies",
 ): Promise<Outcome> {
   const { quorum } = cluster;
-  const { leader } = await cluster.settled();
   const zooKeeperLeader = await quorum.leader();
   const follower = quorum.servers.find((server) => server !== zooKeeperLeader)!;
+  // After the previous run, it may still call itself a follower. A new session proves that it commits writes.
+  await cluster.untilZooKeeperServes(follower.address);
+  const { leader } = await cluster.settled();
   const ways = await restrictToOneServer(leader, quorum.servers.indexOf(follower));
-  const { leadership } = await cluster.startRun();
+  const { leader: current, leadership } = await cluster.startRun();
+  if (current !== leader) throw new Error("The leader has changed before the partition began");
   const { begin, end, name } = blockQuorumLink(quorum.link!(follower, zooKeeperLeader), mode);
   const endAll = async () => {
     await end();

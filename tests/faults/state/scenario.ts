@@ -4,7 +4,7 @@ import { runSeries } from "../series.ts";
 import { type Failover, FAILOVERS } from "./failovers.ts";
 import { StateRuns } from "./state_runs.ts";
 import { Tally } from "./tally.ts";
-import { clusterOptions, type Scenario } from "../scenario.ts";
+import { clusterOptions, hasShortSession, type Scenario } from "../scenario.ts";
 
 const MASTERS = 3;
 /** Per setting: each kind of failover once. */
@@ -39,7 +39,8 @@ export const stateScenario: Scenario = (context, setting) => {
   };
   return shares.map((first) => ({
     title: "state",
-    isTimed: false,
+    // The writers of each cluster use all the processor time that they get.
+    isTimed: hasShortSession(setting),
     run: async () => {
       await run(first).finally(() => {
         if (--left === 0) tell();
