@@ -27,6 +27,8 @@ export interface SessionSource {
   connected(signal: AbortSignal): Promise<ZooKeeper>;
   /** In a master, these get the heartbeats of another master that leads. */
   readonly heartbeatListeners?: Set<HeartbeatListener>;
+  /** The last evidence that another master served in failsafe mode, on the clock of monotonicNow(). */
+  readonly failsafeServedAt?: () => number;
 }
 
 export type Candidacy = Pick<

@@ -71,6 +71,7 @@ export class FailsafeMember implements Member {
   #memory: MemberMemory;
   /** The latest end of all promises. A later serial of that leadership cancels them. */
   #promise: PromiseTerms & { until: number } | undefined;
+  #promisedAt = -Infinity;
   #state: MemberState = { kind: "standby" };
   #forced = new AbortController();
   #lastRecord: FailsafeRecord | undefined;
@@ -118,6 +119,11 @@ export class FailsafeMember implements Member {
   /** The last one that this process has read. */
   get lastRecord(): FailsafeRecord | undefined {
     return this.#lastRecord;
+  }
+
+  /** When this process last gave a promise, on the clock of monotonicNow(). */
+  get promisedAt(): number {
+    return this.#promisedAt;
   }
 
   /** What the last leader has left for its successor. */
@@ -261,6 +267,7 @@ export class FailsafeMember implements Member {
     const serial = isSameLeadership ? Math.max(terms.serial, old?.serial ?? 0) : Infinity;
     const until = Math.max(now + promiseMs, old?.until ?? now);
     this.#promise = { leader, epoch, serial, promiseMs, until };
+    this.#promisedAt = now;
     // The answer does not wait for the disk. This matters only after an outage that is longer than a lease.
     if (this.#hasStoreFailed || promiseMs > (this.#memory.promised?.promiseMs ?? 0)) {
       this.#storeLater({ promised: { leader, promiseMs } });

@@ -62,7 +62,9 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     }
     // A leader sends a heartbeat after less than a third of the session timeout.
     const isOverdue = this.#now() - witnessed.at > connection!.negotiatedTimeoutMs / 2;
-    return lapse?.since ?? (isOverdue ? witnessed.at : undefined);
+    const since = lapse?.since ?? (isOverdue ? witnessed.at : undefined);
+    if (since === undefined) return undefined;
+    return Math.max(since, this.#options.source.failsafeServedAt?.() ?? since);
   }
 
   async follow(signal: AbortSignal): Promise<void> {

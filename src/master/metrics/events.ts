@@ -55,8 +55,8 @@ export function registerEvents(registry: Registry) {
     failoverSeconds: new Histogram({
       name: "masterd_failover_duration_seconds",
       help:
-        "Time without a leader between two leaders, from the last heartbeat if the first one fell " +
-        "silent; only if this master has observed all of that time.",
+        "Time without a leader between two leaders, from the last heartbeat or failsafe promise if the " +
+        "first one fell silent; only if this master has observed all of that time.",
       buckets: [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100],
       registers,
     }),

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { PastLeadership } from "../../../src/api/cluster_document.ts";
+import { electionLayout } from "../../../src/election/layout.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 import { until } from "../../support/until.ts";
 
@@ -34,4 +35,34 @@ Deno.test("history shows a crash of the command and a cancelled move within one 
     "move cancelled",
     "command failed",
   ]]);
+});
+
+Deno.test("history does not count service in failsafe mode toward the next gap", async () => {
+  await using cluster = await twoMasters();
+  const { masters: [a, b], zk } = cluster;
+  for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
+    await master.configure("masterd.jobmanager.command: sleep 600");
+    master.start([], "-D", "masterd.failsafe=true");
+    await master.becomes(role);
+  }
+  await until(() => a.status(), ({ failsafe }) => failsafe?.kind === "ready");
+  // The standby measures a gap only if it has witnessed a heartbeat.
+  const { masters } = electionLayout("/flink/test");
+  await Promise.all((await zk.getChildren(masters)).children.map(async (name) => {
+    const beats = async () => (await zk.exists(`${masters}/${name}`))!.version;
+    const before = await beats();
+    await until(beats, (count) => count > before + 1);
+  }));
+
+  await a.link.setMode("drop");
+  const cutAt = Date.now();
+  await b.becomes("leader");
+  const [, former] = await until(
+    async (): Promise<PastLeadership[]> => JSON.parse((await b.home.run("history", "--json")).text),
+    ({ length }) => length === 2,
+  );
+  await a.link.setMode("pass");
+  const listedMs = Date.parse(former!.endedAt!) - cutAt;
+  const servedMs = a.timeOf("command ended") - cutAt;
+  assert.ok(listedMs > 1000 && listedMs <= servedMs, `${listedMs} of ${servedMs} ms are listed`);
 });
