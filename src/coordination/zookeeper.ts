@@ -53,8 +53,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly zookeeper: SessionSource = {
     connected: (signal) => this.#connected(signal),
     heartbeatListeners: new Set(),
-    // A leader that lacks the promise of a third master still asks this one while it stops its command.
-    failsafeServedAt: () => (this.#member?.promisedAt ?? -Infinity) - (this.#options.stopMs ?? 0),
+    failsafeServedAt: () => this.#member?.leaderServedAt ?? -Infinity,
   };
   readonly takeover?: ForcedTakeover;
   readonly #member: FailsafeMember | undefined;

@@ -26,6 +26,7 @@ export interface MemberParts {
   configuration: Configuration;
   /** Those of conf/masters, as last loaded. */
   masters: () => readonly ConfiguredMaster[];
+  isServing: () => boolean;
   web: WebClient;
   tokenFile?: { readonly tokens: Tokens };
   logger: Logger;
@@ -43,6 +44,7 @@ export function openMember(parts: MemberParts): FailsafeMember | undefined {
     cluster,
     isEnabled,
     sessionTimeoutMs,
+    isServing: parts.isServing,
     peers: peersOf(parts),
     store: new MemberFile(join(directory, `${prefix}${address.port}.failsafe`), cluster),
     logger: logger.named("election"),

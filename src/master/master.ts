@@ -82,6 +82,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     ...options,
     address: { host, port: web.port },
     masters: () => applied.value.masters,
+    isServing: (): boolean => watch.isServing(),
     web: webClient,
     tokenFile,
   });

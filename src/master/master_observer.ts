@@ -30,9 +30,10 @@ export interface ObservedHeartbeat {
    * Since when the leader could not act, on the clock of monotonicNow(): since its last heartbeat if the next
    * one is overdue, or since the end of its lease if it sent heartbeats again later. `unknown` if this
    * master has not witnessed its last heartbeat: its nodes may be left over from before a power failure.
-   * In failsafe mode, the promises of this master take the place of heartbeats.
    */
   readonly silentSince: number | "unknown" | undefined;
+  /** When a leader in failsafe mode last reported service. `silentSince` is not earlier. */
+  readonly failsafeServedAt?: number;
 }
 
 export interface FollowedValues {

@@ -43,6 +43,8 @@ export interface MemberOptions {
   sessionTimeoutMs: number;
   peers: Peers;
   store: MemberStore;
+  /** Whether the service is up on this master. */
+  isServing?: () => boolean;
   logger: Logger;
 }
 
@@ -71,7 +73,7 @@ export class FailsafeMember implements Member {
   #memory: MemberMemory;
   /** The latest end of all promises. A later serial of that leadership cancels them. */
   #promise: PromiseTerms & { until: number } | undefined;
-  #promisedAt = -Infinity;
+  #leaderServedAt = -Infinity;
   #state: MemberState = { kind: "standby" };
   #forced = new AbortController();
   #lastRecord: FailsafeRecord | undefined;
@@ -121,9 +123,13 @@ export class FailsafeMember implements Member {
     return this.#lastRecord;
   }
 
-  /** When this process last gave a promise, on the clock of monotonicNow(). */
-  get promisedAt(): number {
-    return this.#promisedAt;
+  /** When another master last said that its service was up, on the clock of monotonicNow(). */
+  get leaderServedAt(): number {
+    return this.#leaderServedAt;
+  }
+
+  get isServing(): boolean {
+    return this.#options.isServing?.() ?? false;
   }
 
   /** What the last leader has left for its successor. */
@@ -135,8 +141,9 @@ export class FailsafeMember implements Member {
   async answer(request: unknown): Promise<PromiseAnswer> {
     const opened = new Signer(this, this).open(request);
     if (opened === undefined) return { kind: "not-authentic" };
-    const { terms: { note, ...terms }, signature } = opened;
+    const { terms: { note, isServing, ...terms }, signature } = opened;
     if (signature === undefined) return { kind: "other-host" };
+    if (isServing) this.#leaderServedAt = monotonicNow();
     if (note !== undefined && !this.isLeading) {
       await this.#store({ note: { epoch: terms.epoch, text: note } });
     } else if (this.isLeading || this.#state.kind === "elected" || this.isAttesting) {
@@ -267,7 +274,6 @@ export class FailsafeMember implements Member {
     const serial = isSameLeadership ? Math.max(terms.serial, old?.serial ?? 0) : Infinity;
     const until = Math.max(now + promiseMs, old?.until ?? now);
     this.#promise = { leader, epoch, serial, promiseMs, until };
-    this.#promisedAt = now;
     // The answer does not wait for the disk. This matters only after an outage that is longer than a lease.
     if (this.#hasStoreFailed || promiseMs > (this.#memory.promised?.promiseMs ?? 0)) {
       this.#storeLater({ promised: { leader, promiseMs } });

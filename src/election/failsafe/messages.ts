@@ -9,6 +9,8 @@ export type RequestTerms = v.InferOutput<typeof RequestTerms>;
 const RequestTerms = v.object({
   ...PromiseTerms.entries,
   note: v.optional(Note),
+  /** Only for the history, which the leader cannot write meanwhile. Older versions omit and ignore it. */
+  isServing: v.optional(v.boolean()),
 });
 
 /** `host` names the one that may answer, because another may have got its address. Older versions omit it. */

@@ -136,7 +136,7 @@ export class Promises {
   /** Asks all members for a promise. Calls may overlap, and never reject. */
   async request(signal: AbortSignal): Promise<void> {
     if (this.#members.length === 0) return;
-    const { terms } = this;
+    const terms = { ...this.terms, isServing: this.#options.own.isServing };
     const until = monotonicNow() + terms.promiseMs - this.#options.marginMs;
     this.#wereRequested = true;
     await Promise.all(this.#members.map(async (member) => {

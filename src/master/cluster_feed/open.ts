@@ -32,6 +32,8 @@ export interface ClusterWatch extends AsyncDisposable {
   readonly audit: AuditLog;
   readonly findings: ClusterFeed["findings"];
   readonly snapshot: ClusterFeed["snapshot"];
+  /** Whether the history counts the service as up on this master. */
+  readonly isServing: () => boolean;
   /** Makes the readers of events connect again. */
   readonly endStreams: () => void;
   /** The health of the stored state has changed. */
@@ -72,6 +74,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
     audit,
     findings: () => feed.findings(),
     snapshot: () => feed.snapshot(),
+    isServing: () => election?.recorder.isServing ?? false,
     endStreams: () => hub.endStreams(),
     stateChanged: (state) => journalWriter.stateChanged(state),
     async [Symbol.asyncDispose]() {

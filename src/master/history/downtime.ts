@@ -12,6 +12,8 @@ export interface FailingTest {
 
 /** An orderly stop is reported only if it lasts this long, so that a switchover need not wait for that write. */
 export const LASTING_STOP_MS = 2000;
+/** Without a readiness check, a command that fails at each start counts as ready for a moment. */
+const STEADY_MS = 1000;
 
 /** Begins with the publication, because the time before it belongs to the gap. Times are those of monotonicNow(). */
 export class Downtime {
@@ -37,6 +39,11 @@ export class Downtime {
     const downMs = this.#ended.reduce((sum, { downMs }) => sum + downMs!, 0);
     const until = this.#current?.since ?? this.#now();
     return Math.max(0, Math.round(until - this.#publishedAt - downMs));
+  }
+
+  /** Whether the service is up, and has been for more than a moment. */
+  get isSteady(): boolean {
+    return this.#current === undefined && this.#now() - this.#upSince >= STEADY_MS;
   }
 
   /** Whether the current outage belongs in the history. */

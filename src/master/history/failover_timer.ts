@@ -74,13 +74,23 @@ export class FailoverTimer {
     else if (this.#connectedSince === Infinity) this.#connectedSince = this.#now();
   }
 
-  /** `silentSince`: since when the previous leader could not act, if that was before its nodes disappeared. */
-  observe(leader: LeaderInformation | undefined, silentSince?: SilentSince): void {
+  /**
+   * `silentSince`: since when the previous leader could not act, if that was before its nodes disappeared.
+   * `servedAt`: its last report of service in failsafe mode, which can be later than that disappearance.
+   */
+  observe(
+    leader: LeaderInformation | undefined,
+    silentSince?: SilentSince,
+    servedAt = -Infinity,
+  ): void {
     const before = this.#leader;
     if (leader?.leaderSessionId === before?.leaderSessionId) return;
     this.#leader = leader;
     const now = this.#now();
     if (before !== undefined) this.#disappeared(before, now, silentSince);
+    if (this.#gone !== undefined && servedAt > this.#gone.since) {
+      this.#gone = { ...this.#gone, since: servedAt, endedAt: this.#timeAgo(now - servedAt) };
+    }
     if (leader !== undefined) this.#appeared(leader, now);
     else this.#leaderChange = undefined;
   }
@@ -91,8 +101,12 @@ export class FailoverTimer {
     const since = isSilent ? silentSince : at;
     const isExact = isSilent || this.#leaderSeenAt > this.#connectedSince ||
       at - this.#connectedSince >= RECONNECT_MS;
-    const endedAt = new Date(this.#wallClock().getTime() - (at - since)).toISOString();
+    const endedAt = this.#timeAgo(at - since);
     this.#gone = { leader, at, since, endedAt, isExact, wasSeenAlive: silentSince !== "unknown" };
+  }
+
+  #timeAgo(ms: number): string {
+    return new Date(this.#wallClock().getTime() - ms).toISOString();
   }
 
   #appeared({ leaderSessionId }: LeaderInformation, now: number): void {

@@ -90,6 +90,10 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     this.#options = options;
   }
 
+  get isServing(): boolean {
+    return this.#own?.downtime.isSteady ?? false;
+  }
+
   published(leadership: Leadership): void {
     const followsForced = this.#wasForced;
     this.#wasForced = leadership.isForced ?? false;
@@ -148,7 +152,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
           this.#failoverTimer.connected(kind === "connected");
           this.#readAgain();
         }, signal),
-      (signal) => leader.follow((seen) => this.#leaderSeen(seen, heartbeat?.silentSince), signal),
+      (signal) => leader.follow((seen) => this.#leaderSeen(seen, heartbeat), signal),
       (signal) => command?.follow(observe, signal) ?? aborted(signal),
       ...evidence.map((test) => (signal: AbortSignal) => test.missingSince.follow(observe, signal)),
       (signal) => this.#recordAll(signal),
@@ -167,9 +171,9 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
 
   #leaderSeen(
     leader: LeaderInformation | undefined,
-    silentSince: ObservedHeartbeat["silentSince"],
+    heartbeat: ObservedHeartbeat | undefined,
   ): void {
-    this.#failoverTimer.observe(leader, silentSince);
+    this.#failoverTimer.observe(leader, heartbeat?.silentSince, heartbeat?.failsafeServedAt);
     this.#leaderChange.set(this.#failoverTimer.leaderChange);
     this.#request();
   }

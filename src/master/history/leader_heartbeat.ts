@@ -63,8 +63,11 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     // A leader sends a heartbeat after less than a third of the session timeout.
     const isOverdue = this.#now() - witnessed.at > connection!.negotiatedTimeoutMs / 2;
     const since = lapse?.since ?? (isOverdue ? witnessed.at : undefined);
-    if (since === undefined) return undefined;
-    return Math.max(since, this.#options.source.failsafeServedAt?.() ?? since);
+    return since === undefined ? undefined : Math.max(since, this.failsafeServedAt);
+  }
+
+  get failsafeServedAt(): number {
+    return this.#options.source.failsafeServedAt?.() ?? -Infinity;
   }
 
   async follow(signal: AbortSignal): Promise<void> {

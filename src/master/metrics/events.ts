@@ -54,8 +54,7 @@ export function registerEvents(registry: Registry) {
     // Failover takes tens of milliseconds after a crash, and the session timeout after the loss of a host.
     failoverSeconds: new Histogram({
       name: "masterd_failover_duration_seconds",
-      help:
-        "Time without a leader between two leaders, from the last heartbeat or failsafe promise if the " +
+      help: "Time without a leader between two leaders, from the last evidence of service if the " +
         "first one fell silent; only if this master has observed all of that time.",
       buckets: [0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100],
       registers,

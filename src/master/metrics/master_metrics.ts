@@ -75,17 +75,17 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
       this.#failoverTimer.connected(kind === "connected" || kind === "none");
     await runTogether([
       (signal) => connection.follow(onConnection, signal),
-      (signal) => leader.follow((known) => this.#leaderSeen(known, heartbeat?.silentSince), signal),
+      (signal) => leader.follow((known) => this.#leaderSeen(known, heartbeat), signal),
       (signal) => command ? this.commandMemory.follow(command, signal) : aborted(signal),
     ], signal);
   }
 
   #leaderSeen(
     known: LeaderInformation | undefined,
-    silentSince: ObservedHeartbeat["silentSince"],
+    heartbeat: ObservedHeartbeat | undefined,
   ): void {
     const { leaderChange: before } = this.#failoverTimer;
-    this.#failoverTimer.observe(known, silentSince);
+    this.#failoverTimer.observe(known, heartbeat?.silentSince, heartbeat?.failsafeServedAt);
     const { leaderChange } = this.#failoverTimer;
     if (leaderChange === before || leaderChange?.predecessor === undefined) return;
     const { leaderSessionId, predecessor, gapMs } = leaderChange;

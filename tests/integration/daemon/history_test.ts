@@ -37,15 +37,21 @@ Deno.test("history shows a crash of the command and a cancelled move within one 
   ]]);
 });
 
-Deno.test("history does not count service in failsafe mode toward the next gap", async () => {
+/** Cuts a leader in failsafe mode off from ZooKeeper. Returns its end in the history and in its log, from the cut. */
+async function replaceInFailsafeMode(
+  { failsCommand }: { failsCommand: boolean },
+): Promise<{ listedMs: number; servedMs: number }> {
   await using cluster = await twoMasters();
   const { masters: [a, b], zk } = cluster;
   for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
-    await master.configure("masterd.jobmanager.command: sleep 600");
+    await master.configure(
+      'masterd.jobmanager.command: ["sh", "-c", "mkdir started && exec sleep 600"]',
+    );
     master.start([], "-D", "masterd.failsafe=true");
     await master.becomes(role);
   }
-  await until(() => a.status(), ({ failsafe }) => failsafe?.kind === "ready");
+  const { command } = await until(() => a.status(), ({ failsafe }) => failsafe?.kind === "ready");
+  assert.ok(command?.kind === "running");
   // The standby measures a gap only if it has witnessed a heartbeat.
   const { masters } = electionLayout("/flink/test");
   await Promise.all((await zk.getChildren(masters)).children.map(async (name) => {
@@ -56,6 +62,7 @@ Deno.test("history does not count service in failsafe mode toward the next gap",
 
   await a.link.setMode("drop");
   const cutAt = Date.now();
+  if (failsCommand) Deno.kill(Number(command.pid), "SIGKILL");
   await b.becomes("leader");
   const [, former] = await until(
     async (): Promise<PastLeadership[]> => JSON.parse((await b.home.run("history", "--json")).text),
@@ -63,6 +70,14 @@ Deno.test("history does not count service in failsafe mode toward the next gap",
   );
   await a.link.setMode("pass");
   const listedMs = Date.parse(former!.endedAt!) - cutAt;
-  const servedMs = a.timeOf("command ended") - cutAt;
-  assert.ok(listedMs > 1000 && listedMs <= servedMs, `${listedMs} of ${servedMs} ms are listed`);
-});
+  return { listedMs, servedMs: a.timeOf(`command ended pid=${command.pid} `) - cutAt };
+}
+
+for (const failsCommand of [false, true]) {
+  const command = failsCommand ? "a failing command" : "a running command";
+  Deno.test(`history ends a leadership in failsafe mode with its service: ${command}`, async () => {
+    const { listedMs, servedMs } = await replaceInFailsafeMode({ failsCommand });
+    // Half of the session timeout. The leadership outlasts the cut by almost two.
+    assert.ok(Math.abs(listedMs - servedMs) < 4000, `${listedMs} ms listed, ${servedMs} ms served`);
+  });
+}
