@@ -1,4 +1,6 @@
-import { aborted } from "../base/async/abortable.ts";
+import { isDeepStrictEqual } from "node:util";
+import type { UnappliedChange } from "../api/configuration_report.ts";
+import { abortable, aborted } from "../base/async/abortable.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
@@ -29,6 +31,8 @@ const UNREGISTER_TIMEOUT_MS = 1000;
 /** Delay after the first failed registration. */
 const FIRST_PAUSE_MS = 100;
 const MIN_HEARTBEAT_LIMIT_MS = 1000;
+/** About the time that the next command of a script needs to start and to ask the leader. */
+const RECHECK_INTERVAL_MS = 200;
 
 /**
  * Registers with each new leader. While no leader is published, the worker stays registered with the last one,
@@ -168,9 +172,14 @@ async function keepAlive(
 ): Promise<void> {
   const { configuration: { heartbeat }, logger } = options;
   let deadlineMs = monotonicNow() + heartbeat.timeoutMs;
+  let unapplied: UnappliedChange[] | undefined;
   while (monotonicNow() < deadlineMs) {
-    await delay(intervalMs, { signal });
-    const { unapplied } = await options.drift?.report(intervalMs / 10) ?? {};
+    await runTogether([
+      (signal) => delay(intervalMs, { signal }),
+      (signal) => untilOutdated(unapplied, options, signal),
+    ], signal);
+    signal.throwIfAborted();
+    unapplied = (await options.drift?.report(intervalMs / 10))?.unapplied;
     const leftMs = Math.max(1, deadlineMs - monotonicNow());
     const timeoutMs = Math.min(leftMs, Math.max(intervalMs, MIN_HEARTBEAT_LIMIT_MS));
     const outcome = await client.heartbeat({ unapplied, timeoutMs, signal });
@@ -191,4 +200,21 @@ async function keepAlive(
     }
   }
   logger.warn("leader lost: no answer to heartbeats", { timeoutMs: heartbeat.timeoutMs });
+}
+
+/**
+ * Waits until the unapplied changes differ from the reported ones. Until the next heartbeat, the leader would repeat a
+ * warning whose cause is gone, and a rolling restart would refuse a corrected file. Without a warning, it does not poll.
+ */
+async function untilOutdated(
+  reported: UnappliedChange[] | undefined,
+  { drift }: RegistrationOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  if (drift === undefined || !reported?.length) return await aborted(signal);
+  while (true) {
+    await delay(RECHECK_INTERVAL_MS, { signal });
+    const report = await abortable(drift.report(), signal);
+    if (!isDeepStrictEqual(report?.unapplied, reported)) return;
+  }
 }

@@ -5,16 +5,20 @@ import { runWorker } from "../../../src/worker/worker.ts";
 import { WorkerRegistry } from "../../../src/master/worker_registry.ts";
 import { answerBy } from "../../../src/net/http/server/router.ts";
 import { workerRoutes } from "../../../src/api/worker_calls.ts";
+import { loadConfiguration } from "../../../src/config/read_configuration.ts";
+import { LiveConfiguration, type Reloads } from "../../../src/reload/live_configuration.ts";
+import { clusterConf } from "../../support/daemons/masterd_home.ts";
+import { until } from "../../support/until.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
 import { localServer } from "../../support/http/local_server.ts";
 
 /** The worker API of a leader: a registry and its routes. */
-function startLeader(leaderSessionId: string) {
+function startLeader(leaderSessionId: string, heartbeatIntervalMs = 5) {
   const registry = new WorkerRegistry({
-    heartbeatIntervalMs: 5,
-    heartbeatTimeoutMs: 5000,
+    heartbeatIntervalMs,
+    heartbeatTimeoutMs: 1000 * heartbeatIntervalMs,
     logger: recordedLog().logger,
   });
   const lost = new AbortController().signal;
@@ -52,12 +56,13 @@ function startLeader(leaderSessionId: string) {
   };
 }
 
-function startWorker(changes: Parameters<typeof testConfiguration>[0] = {}) {
+function startWorker(changes: Parameters<typeof testConfiguration>[0] = {}, reloads?: Reloads) {
   const services = new FakeServices();
   const log = recordedLog();
   const stop = new AbortController();
   const running = runWorker({
     configuration: testConfiguration(changes),
+    reloads,
     hostname: "host.example",
     logger: log.logger,
     openServices: () => Promise.resolve(services),
@@ -98,6 +103,34 @@ Deno.test("runWorker() registers with the next leader without contacting the old
   worker.services.leader.set(second.information);
   await second.answered("PUT 204");
   assert.equal(first.registry.list().length, 1);
+});
+
+Deno.test("runWorker() reports a corrected configuration before its next heartbeat is due", async () => {
+  const intervalMs = 4000;
+  await using stack = new AsyncDisposableStack();
+  const homeDir = stack.adopt(
+    await Deno.makeTempDir(),
+    (path) => Deno.remove(path, { recursive: true }),
+  );
+  const source = { homeDir, confDir: homeDir, environment: {}, dynamicProperties: [] };
+  const deploy = (key: string) =>
+    Deno.writeTextFileSync(
+      `${homeDir}/flink-conf.yaml`,
+      clusterConf("localhost:2181", "8 s", `masterd.jobmanager.${key}: app\n`),
+    );
+  deploy("command");
+  const live = await LiveConfiguration.open(await loadConfiguration(source), {
+    role: "worker",
+    source,
+  });
+  deploy("comand");
+  await using leader = startLeader("s-1", intervalMs);
+  await using worker = startWorker({ heartbeat: { intervalMs, timeoutMs: 60_000 } }, live);
+  worker.services.leader.set(leader.information);
+  const reported = () => leader.registry.list()[0]!.unapplied?.[0]?.needs;
+  await until(reported, (needs) => needs === "spelling");
+  deploy("command");
+  await until(reported, (needs) => needs === undefined, { limitMs: intervalMs * 3 / 4 });
 });
 
 Deno.test("runWorker() stays registered while no leader is known", async () => {
