@@ -5,6 +5,12 @@ import type { ElectionLayout } from "./layout.ts";
 /** Starts the name of a candidate that only blocks elections while it changes the state. */
 export const STATE_COMMAND = "masterd state ";
 
+/**
+ * How long a command waits for a standby that is missing from the queue. To change its rank or its place, a standby
+ * deletes its latch node and then creates another one.
+ */
+export const REJOIN_LIMIT_MS = 2000;
+
 type Latch = Pick<ElectionLayout, "latch">;
 type QueueOptions = { watch?: Watcher; signal: AbortSignal };
 

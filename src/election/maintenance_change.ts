@@ -11,7 +11,7 @@ import {
 import { abandonAfter } from "../base/async/abortable.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
-import { type Candidate, readElection } from "./candidates.ts";
+import { type Candidate, readElection, REJOIN_LIMIT_MS } from "./candidates.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {
   decodeMaintenance,
@@ -72,11 +72,9 @@ export async function enterMaintenance(
   let hasSwitched = false;
   let unpublished: { problem?: string } | undefined;
   while (true) {
-    const state = await readMaintenanceState(zk, options);
+    const state = await waitForOthers(zk, { name: entry.name, count: 1 }, options);
     const entries = [...without(state.entries, entry.name), entry];
-    const others = state.queue.filter((one) =>
-      one.isMaster && !findMaintenance(entries, one.participant)
-    );
+    const others = otherMasters(state, entry.name);
     const { leader, version, queue: [first] } = state;
     if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
       const problem = await options.switchOver(bestOf(others)!.participant);
@@ -108,7 +106,34 @@ export async function enterMaintenance(
     await delay(INTERVAL_MS, { signal });
   }
   const state = await waitFor(zk, ({ queue }) => !queue.some(isAffected), options);
-  return { kind: state.queue.some(isAffected) ? "ignored" : "entered", state };
+  if (state.queue.some(isAffected)) return { kind: "ignored", state };
+  // The operator is told whether the leader has a standby, which may have stepped aside for the switchover.
+  return {
+    kind: "entered",
+    state: await waitForOthers(zk, { name: entry.name, count: 2 }, options),
+  };
+}
+
+/** The masters that remain in the queue when this host or master is in maintenance. */
+export function otherMasters({ entries, queue }: MaintenanceState, name: string): Candidate[] {
+  return queue.filter(({ isMaster, participant }) =>
+    isMaster && !findMaintenance([...entries, { name }], participant)
+  );
+}
+
+/** Reads the state. If it has fewer than `count` other masters, waits briefly for running ones to join the queue. */
+export function waitForOthers(
+  zk: ZooKeeper,
+  { name, count }: { name: string; count: number },
+  options: MaintenanceOptions,
+): Promise<MaintenanceState> {
+  const haveJoined = (state: MaintenanceState): boolean => {
+    const running = state.masters.filter((one) =>
+      !findMaintenance([...state.entries, { name }], one)
+    );
+    return otherMasters(state, name).length >= Math.min(count, running.length);
+  };
+  return waitFor(zk, haveJoined, { ...options, limitMs: REJOIN_LIMIT_MS });
 }
 
 /**
@@ -169,14 +194,15 @@ async function arePaused(
   return pause !== undefined && !candidates.some(({ participant }) => participant === pause.leader);
 }
 
-/** The state that meets the condition, or the last one before the timeout. */
+/** The state that meets the condition, or the last one before `limitMs`, which is the timeout by default. */
 async function waitFor(
   zk: ZooKeeper,
   condition: (state: MaintenanceState) => boolean,
-  options: MaintenanceOptions,
+  options: MaintenanceOptions & { limitMs?: number },
 ): Promise<MaintenanceState> {
   return await poll(() => readMaintenanceState(zk, options), condition, {
     ...options,
+    timeoutMs: options.limitMs ?? options.timeoutMs,
     intervalMs: INTERVAL_MS,
   });
 }

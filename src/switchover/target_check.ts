@@ -1,6 +1,6 @@
 import { resolveHost, type ZooKeeper } from "zookeeper";
 import { WebClient } from "../api/client/web_client.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, poll } from "../base/async/delay.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { parseHostPort } from "../config/values/host_port.ts";
 import { askMaster } from "../diagnosis/collect/ask_master.ts";
@@ -8,6 +8,7 @@ import { isOnlyImpaired, type MasterStatus } from "../diagnosis/collect/master_s
 import { filesProblem } from "../diagnosis/rules/files_rules.ts";
 import { describePause } from "../diagnosis/text.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { REJOIN_LIMIT_MS } from "../election/candidates.ts";
 import { isDefectCause, RANKS } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import { electionLayout } from "../election/layout.ts";
@@ -39,8 +40,14 @@ export async function checkSwitchover(
   const maintenance = to && findMaintenance(await readMaintenance(zk, { layout, signal }), to);
   if (maintenance) return unable(to, `it is in maintenance ${describePause(maintenance)}`);
   const deadline = monotonicNow() + timeoutMs;
+  // A leader with a defect should try another target soon, and repeats its request anyway.
+  const rejoinMs = isDefectCause(cause) ? INTERVAL_MS : REJOIN_LIMIT_MS;
   for (let round = 0;; round++) {
-    const check = await planWithRetry(() => prepareSwitchover(zk, { layout, to, signal }), signal);
+    const check = await poll(
+      () => prepareSwitchover(zk, { layout, to, signal }),
+      (check) => !isTargetMissing(check),
+      { timeoutMs: rejoinMs, intervalMs: INTERVAL_MS, signal },
+    );
     if (check.kind !== "plan" || isForced) return check;
     const { participant, name } = check.plan.target;
     const [problem, status] = await Promise.all([
@@ -117,16 +124,9 @@ export async function findFilesProblem(
   return problems[0] ?? problems[1];
 }
 
-/** A standby that changes its place is missing from the queue for a moment. */
-async function planWithRetry(
-  plan: () => Promise<SwitchoverCheck>,
-  signal: AbortSignal,
-): Promise<SwitchoverCheck> {
-  const check = await plan();
+function isTargetMissing(check: SwitchoverCheck): boolean {
   const reason = check.kind === "refused" && check.refusal.kind;
-  if (reason !== "no-standby" && reason !== "unknown-target") return check;
-  await delay(INTERVAL_MS, { signal });
-  return await plan();
+  return reason === "no-standby" || reason === "unknown-target";
 }
 
 /** Undefined if the master cannot be asked: a switchover needs only ZooKeeper. */

@@ -9,7 +9,9 @@ import { findMaintenance, isRemoval } from "../../../election/maintenance.ts";
 import {
   leaveMaintenance,
   type MaintenanceState,
+  otherMasters,
   readMaintenanceState,
+  waitForOthers,
 } from "../../../election/maintenance_change.ts";
 import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
@@ -113,13 +115,12 @@ async function findObstacle(
   zk: ZooKeeper,
   service: Service,
 ): Promise<string | { invalid: string } | undefined> {
-  const { name, configuration, layout, before: { entries, queue, leader }, timeoutMs, signal } =
-    service;
+  const { name, configuration, layout, timeoutMs, signal } = service;
+  const state = await waitForOthers(zk, { name, count: 1 }, service);
+  const { entries, leader } = state;
   const isLeading = leader !== undefined && isOnHost(leader.participant, service);
   if (!isLeading && findMaintenance(entries, name)) return undefined;
-  const others = queue.filter(({ isMaster, participant }) =>
-    isMaster && !findMaintenance([...entries, { name }], participant)
-  );
+  const others = otherMasters(state, name);
   if (others.length === 0) return "no other master takes part in the election";
   if (leader === undefined) return "it has no leader";
   if (!isLeading) return undefined;
