@@ -21,7 +21,7 @@ export interface CommandCondition {
 }
 
 /** The end of a command that did not fail by itself. */
-const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
+export const STOPPED_FOR_LEASE = "stopped because the lease was not renewed in time";
 
 /** Null if no command is configured; undefined if the master does not report it. */
 export function commandOf(

@@ -1,5 +1,5 @@
 import { KEYS } from "../../config/keys.ts";
-import { SPELLING_ADVICE } from "../../diagnosis/rules/command.ts";
+import { SPELLING_ADVICE, STOPPED_FOR_LEASE } from "../../diagnosis/rules/command.ts";
 import { HOST_CHECK_ADVICE } from "../../diagnosis/rules/host_check_rules.ts";
 import type { Defect } from "../../election/fitness.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
@@ -127,10 +127,12 @@ function commandDefect(
   }
   const isPending = state.kind !== "waiting" || isReloading;
   const restartsFirst = "hasRestartFailed" in state ? undefined : "it restarts its command first";
+  const isLeaseLate = failure === "crash-loop" && "lastEnd" in state &&
+    state.lastEnd?.cause === "deadline";
   return failure && {
     level: "down",
     cause: "command",
-    reason: REASONS[failure],
+    reason: isLeaseLate ? `its command was ${STOPPED_FOR_LEASE}` : REASONS[failure],
     isPending,
     needsCoolDown: true,
     isSuspect: true,

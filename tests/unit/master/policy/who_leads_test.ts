@@ -197,3 +197,15 @@ Deno.test("decide() lengthens turns from the third round, and its record stops g
   assert.deepEqual(turns, [10, 10, 10, 10, 20, 20, 20, 20]);
   assert.deepEqual([record.tried.join(""), record.moves], ["abab", FLAPPED.moves]);
 });
+
+Deno.test("a command that was stopped for the lease is not reported as exiting", () => {
+  const reasonAfter = (cause: "exit" | "deadline") => {
+    const state = { ...CRASHES.state, lastEnd: { ...EXIT, cause } };
+    return defectsOf({ isElected: true, command: { state } })[0]?.reason;
+  };
+  assert.equal(reasonAfter("exit"), "its command keeps exiting");
+  assert.equal(
+    reasonAfter("deadline"),
+    "its command was stopped because the lease was not renewed in time",
+  );
+});
