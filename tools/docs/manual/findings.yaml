@@ -214,8 +214,9 @@ Masters and workers:
       A master in `conf/masters` does not answer, so the cluster may have one standby less.
     remedy: >-
       If its host is up, start the master with `masterd start-cluster`. If the master runs already,
-      check firewalls and `rest.bind-address`. If the host is gone for good, run `masterd
-      remove-host HOST`.
+      check firewalls and `rest.bind-address`. If the host is gone for good,
+      [replace it](operations.md#replace-a-host). Run `masterd remove-host HOST` only if the cluster
+      is to have one master less.
   masters-unreachable:
     meaning: >-
       Masters are registered in ZooKeeper, but none of them answers the host that asked. The service
@@ -590,7 +591,9 @@ Configuration:
       change the service.
     remedy: >-
       Run `masterd deploy-cluster` on the host with the right configuration, and then `masterd
-      reload`. If the difference is intended, list the key or the file in `masterd.drift.ignore`.
+      reload`. If the reload lists changes that need a restart, or if the `-D` options of the masters
+      differ, also run `masterd rolling-restart`. If the difference is intended, list the key or the
+      file in `masterd.drift.ignore`.
   configuration-not-applied:
     meaning: >-
       A setting or a file has changed on disk, but a daemon or the program [still uses the old
