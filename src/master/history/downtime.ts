@@ -24,10 +24,14 @@ export class Downtime {
   #current: { since: number; from: string; cause: OutageCause } | undefined;
   #ended: readonly Outage[] = [];
   #isMoving = false;
+  #renewedAt: number;
+  #deadline = -Infinity;
+  /** The longest recent time without a renewal of the lease. A stop that it has caused is over at `relevantUntil`. */
+  #silence = { since: 0, ms: 0, relevantUntil: -Infinity };
 
   constructor(now: () => number = () => monotonicNow()) {
     this.#now = now;
-    this.#publishedAt = this.#upSince = now();
+    this.#publishedAt = this.#upSince = this.#renewedAt = now();
   }
 
   /** The length of the current outage; undefined while the leader serves. */
@@ -64,6 +68,21 @@ export class Downtime {
     this.#isMoving = true;
   }
 
+  /** The lease now lasts until this deadline. A leadership also reports an unchanged one, as when its session ends. */
+  renewed(deadline: number): void {
+    if (deadline <= this.#deadline) return;
+    this.#deadline = deadline;
+    const now = this.#now();
+    if (this.#silentSince() === this.#renewedAt) {
+      this.#silence = {
+        since: this.#renewedAt,
+        ms: now - this.#renewedAt,
+        relevantUntil: deadline,
+      };
+    }
+    this.#renewedAt = now;
+  }
+
   observe(command: CommandState | undefined, failing: readonly FailingTest[]): void {
     if (command === undefined || command.kind === "running" && command.isReady) {
       const [first] = failing.toSorted((a, b) => a.since - b.since);
@@ -72,9 +91,20 @@ export class Downtime {
     // A test that starts to fail now only shows the stop of the command, whose time is known exactly.
     const unhealthyMs = command.kind === "stopping" ? command.unhealthyMs ?? 0 : 0;
     const cause = causeOf(command);
-    this.#begin({ since: this.#now() - unhealthyMs, cause });
+    // A leader that gets no renewals may be cut off from its clients, too, long before it stops the command.
+    const since = cause === "zookeeper unavailable"
+      ? this.#silentSince()
+      : this.#now() - unhealthyMs;
+    this.#begin({ since, cause });
     // Only the end of the command shows whether its stop was a failure.
     if (this.#current?.cause === "command stopped") this.#current.cause = cause;
+  }
+
+  /** The last renewal alone is not enough, because renewals can return while the command is still stopping. */
+  #silentSince(): number {
+    const { since, ms, relevantUntil } = this.#silence;
+    const now = this.#now();
+    return now <= relevantUntil && ms > now - this.#renewedAt ? since : this.#renewedAt;
   }
 
   #begin({ since: lastEvidence, cause }: FailingTest): void {

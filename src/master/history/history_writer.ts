@@ -104,6 +104,8 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       new AbortController(),
     ];
     this.#own = { leadership, begun, downtime, followsForced, ended };
+    const unsubscribe = leadership.onRenewal(() => downtime.renewed(leadership.deadline()));
+    ended.signal.addEventListener("abort", unsubscribe, { once: true });
     this.#observe();
   }
 

@@ -37,6 +37,26 @@ Deno.test("history shows a crash of the command and a cancelled move within one 
   ]]);
 });
 
+Deno.test("history dates a stop for the lease from the last heartbeat, if the leader keeps its session", async () => {
+  await using cluster = await twoMasters({ sessionTimeout: "20 s" });
+  const { masters: [a] } = cluster;
+  await a.configure("masterd.jobmanager.command: sleep 600");
+  a.start([], "-D", "masterd.jobmanager.stop-grace=14 s");
+  await a.becomes("leader");
+  await a.link.setMode("drop");
+  const cutAt = Date.now();
+  await a.says("cause=deadline");
+  await a.link.setMode("pass");
+  const [leadership] = await until(
+    async (): Promise<PastLeadership[]> => JSON.parse((await a.home.run("history", "--json")).text),
+    ([newest]) => newest!.outages!.length > 0,
+  );
+  const { cause, from } = leadership!.outages!.at(-1)!;
+  const [fromMs, stopMs] = [Date.parse(from) - cutAt, a.timeOf("cause=deadline") - cutAt];
+  assert.equal(cause, "zookeeper unavailable");
+  assert.ok(fromMs < stopMs / 2, `listed from ${fromMs} ms, stopped at ${stopMs} ms after the cut`);
+});
+
 /** Cuts a leader in failsafe mode off from ZooKeeper. Returns its end in the history and in its log, from the cut. */
 async function replaceInFailsafeMode(
   { failsCommand }: { failsCommand: boolean },

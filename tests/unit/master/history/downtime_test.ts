@@ -59,3 +59,25 @@ Deno.test("Downtime counts repeated failures in one entry, and loses none beyond
   assert.equal(downtime.outages.length, MAX_OUTAGES);
   assert.equal(downtime.outages.reduce((sum, { count }) => sum + count, 0), 1031);
 });
+
+Deno.test("Downtime dates a stop for the lease from the renewal that preceded it", () => {
+  const lastEnd = { cause: "deadline", code: 0, signal: null, leftovers: 0, isGone: true } as const;
+  /** The command ends after the last of these intervals, and the deadline moves only after the others. */
+  const backdatedMs = (intervals: number[], end: CommandState = { ...FAILED, lastEnd }): number => {
+    let now = 0;
+    const downtime = new Downtime(() => now);
+    for (const ms of intervals) {
+      downtime.renewed(now + 3000);
+      now += ms;
+    }
+    downtime.renewed(now - intervals.at(-1)! + 3000);
+    downtime.observe(end, []);
+    return downtime.ms!;
+  };
+  const regular = Array<number>(100).fill(150);
+  assert.equal(backdatedMs([...regular, 2600]), 2600);
+  assert.equal(backdatedMs([...regular, 2400, 150, 2600]), 2600, "a tolerated stall before");
+  assert.equal(backdatedMs([...regular, 2600, 150, 50]), 2800, "renewals during the stop");
+  assert.equal(backdatedMs([2500, ...regular, 2000]), 2000, "a longer stall long ago");
+  assert.equal(backdatedMs([...regular, 2400], FAILED), 0, "a crash");
+});
