@@ -40,6 +40,7 @@ done
 
 on 1 mv /usr/bin/tar /root
 refuses 1 'tar is missing.*install tar'
+[[ "$(on 1 "${init}" 2>&1 || true)" == *"host3: note: ZooKeeper 3.8.0 can lose"* ]]
 on 1 mv /root/tar /usr/bin
 
 # The names in Debian 11. OLD_ZOOKEEPER_JAR can supply the real content.
@@ -69,3 +70,6 @@ on 1 "${init} && masterd deploy-cluster && masterd install-units"
 for n in 2 3; do on "${n}" "pgrep -f '[/]opt/zookeeper/lib'"; done
 on 1 "masterd switchover host3:8081 && masterd status --wait=120"
 echo "ok: the cluster runs after following the advice"
+
+[[ "$(on 1 masterd doctor || true)" == *"note: ZooKeeper 3.8.0 at host1:2181, host2:2181 and host3:2181 can lose"* ]]
+echo "ok: doctor names the version of Debian 12"

@@ -14,6 +14,7 @@ import type { SupervisorReport } from "../../flink/supervisor_report.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
+import { versionLines } from "../../diagnosis/ensemble/versions.ts";
 import { bootNote, findingLines } from "../commands/doctor/report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
@@ -94,10 +95,12 @@ export function doctor(context: CommandContext): Promise<number> {
     const withoutUnit = [...snapshot.jobManagers, ...snapshot.taskManagers]
       .filter(({ supervisor }) => supervisor?.startsAtBoot === false);
     context.print(
-      context.options.flag("json")
-        ? toJson(snapshot, findings)
-        : [serviceLine(snapshot, style), ...findingLines(findings, style), ...bootNote(withoutUnit)]
-          .join("\n"),
+      context.options.flag("json") ? toJson(snapshot, findings) : [
+        serviceLine(snapshot, style),
+        ...findingLines(findings, style),
+        ...bootNote(withoutUnit),
+        ...versionLines(snapshot.servers),
+      ].join("\n"),
     );
     for (const warning of warningsOf(context.flink!)) {
       context.printError(`masterd: warning: ${formatProblem(warning)}`);

@@ -55,7 +55,7 @@ export async function tryRoutes(
   return routes.map((route) => {
     const reply = replies.get(route)!.join("\n");
     const isListening = open.get(route.to)?.includes(portOf(route));
-    const version = /Zookeeper version: (\d+\.\d+)/.exec(reply)?.[1];
+    const version = /Zookeeper version: (\d+(?:\.\d+)+)/.exec(reply)?.[1];
     return { ...route, result: resultOf(reply, { isListening }), version };
   });
 }

@@ -1,5 +1,6 @@
 import { listed } from "../../base/text/phrases.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
+import { isOlder, versionNotes } from "../../diagnosis/ensemble/versions.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isIPv4 } from "../../net/ip_address.ts";
 import type { Host } from "../host.ts";
@@ -9,7 +10,6 @@ import {
   checkNames,
   error,
   type InspectedHost,
-  isOlder,
   MIN_ZOOKEEPER,
   warning,
 } from "./host_checks.ts";
@@ -102,6 +102,9 @@ function* checkExisting(servers: readonly Connection[]): Generator<Finding> {
       `ZooKeeper at ${names(old)} is older than ${MIN_ZOOKEEPER}`,
       "upgrade it",
     );
+  }
+  if (servers.length > 1) {
+    yield* versionNotes(servers.map((server) => ({ ...server, name: names([server]) })));
   }
 }
 

@@ -1,3 +1,4 @@
+import { isOlder, versionNotes } from "../../diagnosis/ensemble/versions.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { isLoopback } from "../../net/locality.ts";
@@ -64,10 +65,6 @@ export function accessFinding(
     `\`ssh ${login} true\` must work without a question; ` +
       `\`ssh-copy-id ${login}\` sets up the keys`,
   );
-}
-
-export function isOlder(version: string, other: string): boolean {
-  return version.localeCompare(other, "en", { numeric: true }) < 0;
 }
 
 function* checkSystem(host: InspectedHost): Findings {
@@ -173,6 +170,8 @@ function* checkApache(host: InspectedHost): Findings {
     yield error("zookeeper-missing", "ZOOKEEPER_HOME has no lib/zookeeper-VERSION.jar", replace);
   } else if (apache === "old") {
     yield error("zookeeper-old", `Apache ZooKeeper is older than ${MIN_ZOOKEEPER}`, replace);
+  } else if (server?.isInEnsemble) {
+    yield* versionNotes([{ version: host.apacheVersion }]);
   }
   if (!hasJava) {
     yield error(

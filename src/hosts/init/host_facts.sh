@@ -47,6 +47,7 @@ jars=("${debian_library%.jar}"{-[0-9]*,}.jar)
 for jar in "${jars[@]}"; do [[ ! -e $jar ]] || break; done
 if [[ -e $jar ]]; then
   if is_old "$jar"; then fact apache old; else fact apache installed; fi
+  fact jar "$jar"
   check_sandbox ZOOKEEPER_HOME "$jar"
 elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then
   fact apache invalid home

@@ -39,7 +39,11 @@ export interface HostNeeds {
   readonly virtualIps?: readonly VirtualIp[];
   readonly watchdog?: WatchdogSettings & { readonly masterCount: number };
   /** With `auto`, Apache ZooKeeper is used only if it is installed. */
-  readonly server?: { readonly id: number; readonly kind: "apache" | "embedded" | "auto" };
+  readonly server?: {
+    readonly id: number;
+    readonly kind: "apache" | "embedded" | "auto";
+    readonly isInEnsemble?: boolean;
+  };
   /** The storage, if it is a directory and the host has a master. */
   readonly storageDir?: string;
 }
@@ -114,6 +118,8 @@ export function parseFacts(
     apache:
       (["installed", "old", "invalid home"] as const).find((state) => state === one("apache")) ??
         "absent" as const,
+    /** According to the name of its jar. */
+    apacheVersion: /zookeeper-(\d+(?:\.\d+)+)[^/]*$/.exec(one("jar"))?.[1],
     /** JAVA_HOME or ZOOKEEPER_HOME, if the user of the packages cannot read that program in its sandbox. */
     hidden: all("hidden"),
     /** The file that a login shell reads. */

@@ -107,7 +107,8 @@ export async function hostNeeds(
       virtualIps: masters.some(isHere) ? configuration.service.virtualIps : [],
       ...watchdog && masters.some(isHere) &&
         { watchdog: { ...watchdog, masterCount: masters.filter(isHere).length } },
-      server: server && { id: server.id, kind: isEnsemble ? "apache" : zookeeper.server },
+      server: server &&
+        { id: server.id, kind: isEnsemble ? "apache" : zookeeper.server, isInEnsemble: isEnsemble },
       storageDir,
     };
   });

@@ -1,4 +1,5 @@
 import { listed } from "../../../base/text/phrases.ts";
+import { versionLines } from "../../../diagnosis/ensemble/versions.ts";
 import { commandOf, stateProblem } from "../../../diagnosis/rules/command.ts";
 import type { Finding, Severity } from "../../../diagnosis/rules/finding.ts";
 import { applyRules, ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
@@ -44,6 +45,7 @@ export function formatDiagnosis(
     ...outputs.map(replyText),
     ...protectionLines(snapshot),
     ...bootNote(withoutUnit),
+    ...versionLines(snapshot.servers),
   ].join(
     "\n",
   );

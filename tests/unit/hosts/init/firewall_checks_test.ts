@@ -15,6 +15,8 @@ const CASES: [string, Partial<Connection>[], RegExp][] = [
   ["one absent server", [{}, { result: "blocked" }], /^warning: .*ZooKeeper at z:2181/],
   ["only absent servers", [{ result: "refused" }], /^error: .*ZooKeeper at z:2181/],
   ["an old server", [{ version: "3.4" }], /^error: .*older than 3\.5/],
+  ["a single server of 3.8.0", [{ version: "3.8.0" }], /^$/],
+  ["an ensemble with 3.8.0", [{ version: "3.8.0" }, {}], /^note: ZooKeeper 3\.8\.0 at z:2181 can/],
 ];
 
 for (const [what, changes, expected] of CASES) {

@@ -14,7 +14,7 @@ function healthy(name: string, address: string): InspectedHost {
     ports: [{ port: 8081, remedy: "move", clients: [] }],
     directories: [],
     programs: [],
-    server: { id: 1, kind: "apache" },
+    server: { id: 1, kind: "apache", isInEnsemble: true },
     storageDir: "/nfs",
     identity: name,
     uid: 1000,
@@ -34,6 +34,7 @@ function healthy(name: string, address: string): InspectedHost {
     hasSystemd: true,
     hasJava: true,
     apache: "installed",
+    apacheVersion: "3.9.4",
     hidden: [],
     profile: "/root/.bash_profile",
     isInstalled: false,
@@ -63,6 +64,9 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   ["no Java", { hasJava: false }, /^error: Java is missing/],
   ["no ZooKeeper", { apache: "absent" }, /^error: Apache ZooKeeper is missing/],
   ["ZooKeeper 3.4", { apache: "old" }, /^error: .*older than 3\.5; .* >>\/root\/\.bash_profile`$/],
+  ["ZooKeeper 3.8.0", { apacheVersion: "3.8.0" }, /^note: ZooKeeper 3\.8\.0 can lose state/],
+  ["a single ZooKeeper 3.8.0", { apacheVersion: "3.8.0", server: { id: 1, kind: "apache" } }],
+  ["a ZooKeeper of unknown version", { apacheVersion: undefined }],
   ["a hidden ZooKeeper", { hidden: ["ZOOKEEPER_HOME"], usesUnits: true }, /^error: .*copy it to/],
   ["a ZooKeeper in /home, but no sandbox", { hidden: ["ZOOKEEPER_HOME"] }],
   ["no tar", { missingPrograms: ["tar"] }, /^error: .*dnf install tar/],
@@ -84,6 +88,13 @@ for (const [what, change, expected] of CASES) {
     if (expected) assert.match(formatFinding(findings[0]!), expected);
   });
 }
+
+Deno.test("parseFacts() takes the version of ZooKeeper from the name of its jar only", () => {
+  const versionOf = (jar: string) =>
+    parseFacts([`masterd-fact jar ${jar}`], { calledMs: 0, answeredMs: 0 }).apacheVersion;
+  assert.equal(versionOf("/opt/zookeeper-3.8.0/lib/zookeeper-3.9.4.jar"), "3.9.4");
+  assert.equal(versionOf("/opt/zookeeper-3.8.0/lib/zookeeper.jar"), undefined);
+});
 
 Deno.test("parseFacts() does not mistake a slow call for a wrong clock", () => {
   const offsetAt = (seconds: number) =>

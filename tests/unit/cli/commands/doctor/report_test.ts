@@ -5,6 +5,7 @@ import {
   isWell,
 } from "../../../../../src/cli/commands/doctor/report.ts";
 import { COLORED, PLAIN } from "../../../../../src/base/text/style.ts";
+import type { ServerMode } from "../../../../../src/diagnosis/ensemble/server_state.ts";
 import type { Finding, Severity } from "../../../../../src/diagnosis/rules/finding.ts";
 import { cluster } from "../../../../support/examples/snapshots.ts";
 
@@ -26,6 +27,22 @@ Deno.test("formatDiagnosis() prints the service, the candidate, then each findin
   );
   const colored = formatDiagnosis(ILL, COLORED);
   assert.ok(colored.includes(`${COLORED.bad("critical")}: it is critical`));
+});
+
+Deno.test("formatDiagnosis() names the servers of an ensemble whose version can lose writes", () => {
+  const notes = (mode: ServerMode, ...versions: string[]): string[] => {
+    const servers = versions.map((version, index) => (
+      { name: `z${index}:2181`, state: { kind: "serving" as const, mode, version } }
+    ));
+    const text = formatDiagnosis({ ...ILL, snapshot: { ...cluster(), servers } }, PLAIN);
+    return text.match(/(?<=^note: ZooKeeper ).*(?= can lose state)/gm) ?? [];
+  };
+  assert.deepEqual(notes("follower", "3.8.0", "3.9.4", "3.8.0"), ["3.8.0 at z0:2181 and z2:2181"]);
+  for (const version of ["3.5.10", "3.7.2", "3.8.3", "3.9.0", "3.9.1", "3.9.3"]) {
+    assert.deepEqual(notes("leader", version), [`${version} at z0:2181`]);
+  }
+  assert.deepEqual(notes("follower", "3.8.4", "3.8.10", "3.9.2", "3.9.4", "3.9.30", "3.10.0"), []);
+  assert.deepEqual(notes("standalone", "3.8.0"), []);
 });
 
 Deno.test("isWell() is true only without problems, including those of the named master", () => {
