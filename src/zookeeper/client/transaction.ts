@@ -53,7 +53,9 @@ export function encodeStep(step: TransactionStep, chroot: Chroot): MultiPart {
   switch (step.kind) {
     case "create": {
       const { data = new Uint8Array(), mode = "persistent", acl = OPEN_ACL } = step;
-      return { operation: "create2", body: { path, data, acl, flags: CreateFlag[mode] } };
+      // Not create2: a leader of 3.8.2 or newer passes that on, and older followers skip it within a multi
+      // (ZOOKEEPER-4026). They would lose the node during an upgrade of the ensemble.
+      return { operation: "create", body: { path, data, acl, flags: CreateFlag[mode] } };
     }
     case "delete":
       return { operation: "delete", body: { path, version } };

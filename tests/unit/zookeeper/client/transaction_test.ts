@@ -34,10 +34,10 @@ function failureOf(replies: MultiReply[]): TransactionError {
   assert.fail("it did not fail");
 }
 
-Deno.test("encodeStep() puts each step below the chroot", () => {
+Deno.test("encodeStep() puts each step below the chroot, and avoids create2 for old followers", () => {
   assert.deepEqual(STEPS.map((step) => encodeStep(step, CHROOT)), [
     {
-      operation: "create2",
+      operation: "create",
       body: { path: "/app/a-", data: DATA, acl: CREATOR_ACL, flags: 3 },
     },
     { operation: "check", body: { path: "/app/b", version: 3 } },
