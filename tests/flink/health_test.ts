@@ -74,6 +74,12 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     await measures("jobmanagers-crashing");
     const { verdict } = JSON.parse((await get(ports[0]!, "/api/v1/status")).text);
     assert.match(verdict.sentence, /BadException: no memory/);
+    // One crash loop ends start-cluster. The other JobManager may still be in its first run, for
+    // which the advice about the firewall is correct.
+    await until(
+      async (): Promise<FlinkSnapshot> => JSON.parse(await flink.masterd("status --json", 1)),
+      ({ jobManagers }) => jobManagers.every(({ supervisor }) => supervisor?.lastExit),
+    );
     assert.doesNotMatch(await flink.masterd("doctor", 1), /firewall/);
     assert.deepEqual([await codes("/live"), await codes("/ready")], [[200, 200], [503, 503]]);
     assert.deepEqual(await codes("/findings/jobs-failed"), [200, 200]);

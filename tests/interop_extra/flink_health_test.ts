@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Finding } from "../../src/diagnosis/rules/finding.ts";
+import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { samples } from "../support/prometheus_text.ts";
 import { until } from "../support/until.ts";
 import { ENDLESS_RESTARTS, FlinkCluster, LIMITS, QUICK_JVMS } from "./flink_cluster.ts";
@@ -50,6 +51,14 @@ Deno.test("status, doctor and the status port give the same findings", async (te
     return findings;
   };
   const isWell = () => allReport("well", /healthy/);
+  /** During the first run of a JobManager, the advice about the firewall is correct. */
+  const allJobManagersExited = () =>
+    until(
+      async (): Promise<FlinkSnapshot> =>
+        JSON.parse(await cluster.masterd("status --json || true")),
+      ({ jobManagers }) => jobManagers.every(({ supervisor }) => supervisor?.lastExit),
+      LIMITS,
+    );
   const cancel = (job: string) => cluster.run(`bin/flink cancel ${job}`);
   /** Returns the function that reverts the change. */
   const replace = async (old: string, text: string) => {
@@ -88,6 +97,7 @@ Deno.test("status, doctor and the status port give the same findings", async (te
       const text = await cluster.masterd("start-cluster --wait=600", { code: 75 });
       console.log(`start-cluster failed after ${Math.round(performance.now() - startMs)} ms`);
       assert.match(text, cause);
+      if (kind === "jobmanagers") await allJobManagersExited();
       const findings = await allReport(`${kind}-crashing`, cause);
       if (kind === "jobmanagers") assert.doesNotMatch(JSON.stringify(findings), /firewall/);
       await revert();
