@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { connect } from "zookeeper";
 import {
   assertRefused,
   checkFailover,
@@ -11,6 +12,9 @@ import {
 } from "../support/secure_zookeeper/scenarios.ts";
 import { LOGINS, SecuredServer, TRANSPORTS } from "../support/secure_zookeeper/secured_server.ts";
 import { TestProcess } from "../support/process.ts";
+import { testTimeout } from "../support/test_timeout.ts";
+import { until } from "../support/until.ts";
+import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
 import { findZooKeeper } from "../support/zookeeper_installation.ts";
 import { QUICK_JVM, type ZooKeeperServerOptions } from "../support/zookeeper_server.ts";
 
@@ -50,6 +54,33 @@ Deno.test("3.4 is reported as too old", async () => {
     server: release("3.4"),
   });
   await assertRefused(await secured.configure(), /too old .* upgrade it to 3.5/);
+});
+
+// As during an upgrade of the ensemble. Followers before 3.8.2 skip a create2 within a multi.
+Deno.test("under a leader of 3.9, older followers store the nodes of a multi", async () => {
+  const homes = ["3.5", "3.8", "3.9"].map((version) => SERVERS[version]!.home);
+  await using ensemble = await ZooKeeperEnsemble.start({ homes });
+  const newest = ensemble.servers.at(-1)!;
+  // Among servers with equal data, the one with the highest ID wins.
+  await until(async () => {
+    const leader = await ensemble.leader();
+    if (leader !== newest) await leader.restart();
+    return leader;
+  }, (leader) => leader === newest);
+  await until(() => ensemble.followers(), ({ length }) => length === 2);
+  const signal = testTimeout();
+  await using writer = await connect(newest.address, { signal });
+  await writer.multi([
+    { kind: "create", path: "/state" },
+    { kind: "create", path: "/state/entry" },
+    { kind: "create", path: "/state/lock", mode: "ephemeral" },
+  ], { signal });
+  for (const { address } of ensemble.servers) {
+    await using reader = await connect(address, { signal });
+    await reader.sync("/", { signal });
+    const { children } = await reader.getChildren("/state", { signal });
+    assert.deepEqual(children.toSorted(), ["entry", "lock"]);
+  }
 });
 
 Deno.test("with 3.5, a new leader reads the state without losing its connection", async () => {

@@ -16,6 +16,8 @@ export interface ZooKeeperEnsembleOptions extends
   size?: number;
   /** Whether clients can read the addresses of all servers in `/zookeeper/config`. */
   publishesAddresses?: boolean;
+  /** The release of each server, in the order of `servers`; by default `ZOOKEEPER_HOME`. */
+  homes?: readonly (string | undefined)[];
 }
 
 interface Member {
@@ -91,11 +93,12 @@ export class ZooKeeperEnsemble implements AsyncDisposable {
 
   async #launch(
     members: readonly Member[],
-    options: Omit<ZooKeeperEnsembleOptions, "size" | "publishesAddresses">,
+    { homes, ...options }: Omit<ZooKeeperEnsembleOptions, "size" | "publishesAddresses">,
   ): Promise<void> {
-    const launches = members.map((member) =>
+    const launches = members.map((member, index) =>
       ZooKeeperServer.start({
         ...options,
+        home: homes?.[index],
         id: member.id,
         port: member.clientPort,
         settings: {

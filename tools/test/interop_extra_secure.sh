@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# Tests TLS and authentication with Apache ZooKeeper 3.5, 3.8 and 3.9 and the embedded server, and the message for 3.4.
+# Tests TLS and authentication with Apache ZooKeeper 3.5, 3.8 and 3.9 and the embedded server, the message for 3.4,
+# and an ensemble of mixed versions.
 # With MASTERD_BIN, it tests that binary instead of the sources.
 #
 # Needs Maven, an MIT KDC, and jars from Maven Central, which are stored in .cache/interop-extra/zookeeper.
@@ -35,7 +36,7 @@ main() {
   fi
   stage "ZooKeeper releases" "${tools}/test/interop_extra_secure.sh" --needed-servers
   ((failed == 0)) || summary
-  stage "TLS and SASL tests" "${tools}/deno.sh" test --no-check --allow-all tests/interop_extra/secure_zookeeper_test.ts
+  stage "TLS, SASL and version tests" "${tools}/deno.sh" test --no-check --allow-all tests/interop_extra/secure_zookeeper_test.ts
   summary
 }
 
