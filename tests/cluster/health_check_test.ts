@@ -7,6 +7,8 @@ import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
 
 const HOME = "/opt/masterd";
+/** They would replace the CAs of the host, or name files that only the test's machine has. */
+const CA_VARIABLES = ["DENO_TLS_CA_STORE", "DENO_CERT", "SSL_CERT_FILE", "SSL_CERT_DIR"];
 const CONF = {
   "flink-conf.yaml": `high-availability: zookeeper
 high-availability.zookeeper.quorum: localhost:2181
@@ -36,8 +38,7 @@ Deno.test({
       processes.use(
         host.start(
           "env",
-          "-u",
-          "DENO_TLS_CA_STORE",
+          ...CA_VARIABLES.map((name) => `--unset=${name}`),
           `MASTERD_HOME=${HOME}`,
           `${HOME}/masterd`,
           ...words,
