@@ -1,7 +1,11 @@
+ifneq ($(shell uname -s),Linux)
+$(error masterd builds and runs only on Linux; use a Linux virtual machine or container)
+endif
+
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -12,10 +16,13 @@ run: ## Starts ZooKeeper, if none is running, and the example cluster of conf/ w
 stop: ## Stops the cluster, and ZooKeeper if this installation started it
 	@tools/run.sh stop
 
-test: ## Runs all tests of the product; as root, installs the Debian packages that they need
+test: ## Tests the modules and the main job in a few minutes; needs neither root nor packages
+	@tools/test/suite.sh --first-tier
+
+test-all: ## Adds the tests with other programs and several hosts; as root, installs the Debian packages that they need
 	@tools/test/suite.sh
 
-test-operations: ## The part of `make test` for the command line, web page, scripts, deployments and recipes
+test-operations: ## The part of `make test-all` for the command line, web page, scripts, deployments and recipes
 	@tools/test/suite.sh --operations
 
 check: ## The quick tests, with format, lint and types; installs no packages

@@ -17,7 +17,8 @@ const REFRESH_MS = 5000;
 const MAX_NAMES = 1000;
 
 /** Each lookup occupies one of Deno's 32 threads for blocking calls, which pipes and files need, too. */
-const threads = new Semaphore(16);
+const MAX_THREADS = 16;
+const threads = new Semaphore(MAX_THREADS);
 const names = new Map<string, { addresses: LastKnown<string[]>; error?: Error }>();
 
 /** All IP addresses of a host, in the order of the system's resolver. The caller limits the wait. */
@@ -56,6 +57,12 @@ export function lookupProblem(hostname: string): { text: string; isKnown: boolea
   if (error) return { text: `fails (${(error as { code?: string }).code ?? error})`, isKnown };
   const seconds = Math.round(addresses.durationMs / 1000);
   return addresses.durationMs > SLOW_MS ? { text: `takes ${seconds} s`, isKnown } : undefined;
+}
+
+/** Waits for the lookups that continue after their callers have taken the last known addresses. */
+export async function lookupsEnded(): Promise<void> {
+  using taken = new DisposableStack();
+  for (let count = 0; count < MAX_THREADS; count++) taken.use(await threads.take());
 }
 
 function entryOf(hostname: string) {

@@ -1,9 +1,10 @@
+import { SHORT_SESSION } from "../support/daemons/local_cluster.ts";
 import { stateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
 import { Chromium } from "./chromium.ts";
 
 Deno.test("the open page of a standby shows the new leader after the old one is killed", async () => {
-  await using cluster = await stateCluster();
+  await using cluster = await stateCluster(SHORT_SESSION);
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await cluster.untilStatus(first, ({ role }) => role === "leader");

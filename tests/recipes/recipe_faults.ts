@@ -3,7 +3,7 @@ import { RANKS } from "../../src/election/fitness.ts";
 import { resolve } from "node:path";
 import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
-import { type TestMaster, twoMasters } from "../support/daemons/two_masters.ts";
+import { EXPIRING, type TestMaster, twoMasters } from "../support/daemons/two_masters.ts";
 import { asNobody } from "../support/privileges.ts";
 import { firstOrAll } from "../support/full_run.ts";
 
@@ -73,7 +73,7 @@ const MOVES = ["restart-attempts=1", "stable-after=1 h", "cool-down=100 ms"]
 
 /** Checks after each fault that the old copy has not worked since the next master was elected. */
 export async function runFaults(recipe: Recipe, user: string): Promise<void> {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const { shared, masters } = cluster;
   const ports = new Map(freePorts(2).map((port, index) => [masters[index]!, port]));
   // PostgreSQL would recognize a second copy by its shared memory, which it cannot on another host.

@@ -3,6 +3,9 @@
  * it, so the sanitizers would report whichever test happens to come first.
  * @module
  */
+import { lookupsEnded } from "../../src/net/name_lookup.ts";
 import { libc } from "../../src/os/libc.ts";
 
 libc();
+// On a busy machine, a name lookup outlasts its test, which the sanitizers would report.
+Deno.test.afterEach(lookupsEnded);

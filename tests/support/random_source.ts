@@ -1,3 +1,5 @@
+import { shortOrFull } from "./full_run.ts";
+
 /** Reproducible random numbers; error messages contain the seed. */
 export interface RandomSource {
   /** The text for error messages. */
@@ -7,9 +9,16 @@ export interface RandomSource {
   bytes(length: number): Uint8Array;
 }
 
-/** Creates random numbers from a new seed, or from the one in the environment variable `SEED`. */
+/** The variable `SEED`, or else a fixed seed. Only `make faults` and `make soak` draw new ones. */
+export function testSeed(): number {
+  return Number(
+    Deno.env.get("SEED") ?? shortOrFull(1, crypto.getRandomValues(new Uint32Array(1))[0]),
+  );
+}
+
+/** Creates random numbers from a seed. */
 export function randomSource(
-  seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]),
+  seed = testSeed(),
 ): RandomSource {
   const next = seeded(seed);
   const below = (limit: number) => Math.floor(next() * limit);

@@ -6,6 +6,8 @@
 
 # Ten times the duration of the longest test on an idle machine.
 silence_limit_s="${STAGE_SILENCE_S:-600}"
+# With 1, a stage prints only its result.
+is_quiet=0
 passed=0
 failed=0
 stage_process=
@@ -14,13 +16,13 @@ brief_failures=
 stage_log="$(mktemp)"
 failure_log="$(mktemp)"
 trap 'rm -f "${stage_log}" "${stage_log}.side" "${failure_log}"' EXIT
-trap 'stop_side_stages; stop_stage; exit 130' INT
-trap 'stop_side_stages; stop_stage; exit 143' TERM
+trap 'interrupt 130' INT
+trap 'interrupt 143' TERM
 
 stage() { # NAME COMMAND...
   local name="$1" status=0 started="${EPOCHREALTIME/[.,]/}"
   shift
-  printf '\n== %s\n' "${name}"
+  ((is_quiet)) || printf '\n== %s\n' "${name}"
   : >"${stage_log}"
   # `timeout 0` sets no limit, but forwards signals to all processes of the stage, and kills them if they do not exit.
   # On SIGINT, Deno prints the running tests; background processes would ignore it without --default-signal. A nested
@@ -28,7 +30,7 @@ stage() { # NAME COMMAND...
   env --default-signal=INT NO_COLOR=1 STAGE_SILENCE_S=$((silence_limit_s * 19 / 20)) \
     timeout --kill-after=20 0 "$@" </dev/null >>"${stage_log}" 2>&1 &
   stage_process=$!
-  follow_stage "${name}" &
+  if ((is_quiet)); then follow_stage "${name}" >/dev/null & else follow_stage "${name}" & fi
   # The follower detects the end of the stage only after this shell has waited for it.
   wait "${stage_process}" || status=$?
   wait $!
@@ -38,7 +40,7 @@ stage() { # NAME COMMAND...
   ((failed == failed_before)) || brief_failures+="$(brief_failure "${name}")"$'\n'
   ((status == 0)) || keep_failure "${name}"
   local elapsed_ms=$(((${EPOCHREALTIME/[.,]/} - started) / 1000))
-  printf -- '-- %s: %s, %d.%03d s\n' "${name}" "$( ((status == 0)) && echo ok || echo FAILED)" \
+  printf -- '-- %s: %s, %d.%03d s\n' "${name}" "$( ((failed == failed_before)) && echo ok || echo FAILED)" \
     $((elapsed_ms / 1000)) $((elapsed_ms % 1000))
 }
 
@@ -140,6 +142,14 @@ summary() {
   ((failed == 0)) || printf '\n-- failures in brief\n%s' "${brief_failures}"
   printf '\n%d passed, %d failed\n' "${passed}" "${failed}"
   ((failed == 0))
+}
+
+interrupt() { # EXIT_CODE
+  stop_side_stages
+  stop_stage
+  # In a container without an init, the stage would remain a zombie, and its follower would never end.
+  [[ -z "${stage_process}" ]] || wait "${stage_process}" || true
+  exit "$1"
 }
 
 stop_side_stages() {

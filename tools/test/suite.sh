@@ -1,7 +1,10 @@
 #!/usr/bin/env bash
-# Runs all checks and tests of the product. --operations runs only those of the command line, the web page, scripts,
-# deployments and recipes. --fast runs those that need neither Java nor other tools, with the embedded ZooKeeper server.
-# --newest runs those for the newest Deno, and --unit the unit tests, which need neither root nor packages.
+# Runs the checks and tests of the product: all of them, or one of these parts.
+#   --first-tier    unit tests, a simulation, and the main job on the embedded server; needs neither root nor packages
+#   --second-tier   the remainder
+#   --operations    the command line, the web page, scripts, deployments and recipes
+#   --fast          format, lint, types, and the tests of ZooKeeper and the election that need no other tools
+#   --unit          the unit tests; --newest adds the types, for the newest Deno
 # With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
@@ -11,6 +14,30 @@ cd -- "${tools}/.."
 # shellcheck source=tools/test/stages.sh
 source "${tools}/test/stages.sh"
 readonly quick="${PWD}/.cache/quick-starts"
+
+# These use the embedded server in both tiers, so the second tier does not repeat them.
+readonly first_tier_only=(tests/simulation/scenarios_test.ts
+  tests/integration/daemon/{files,failsafe,state_recovery}_test.ts)
+
+# The caller may operate a real cluster from this shell.
+forget_settings() {
+  local name
+  for name in $(compgen -e); do
+    case "${name}" in
+      MASTERD_TEST_* | MASTERD_DENO) ;;
+      MASTERD_* | FLINK_* | HADOOP_* | AWS_* | KRB5* | ZOO_* | HIGH_AVAILABILITY | MAX_LOG_FILE_NUMBER | \
+        NOTIFY_SOCKET | WATCHDOG_* | INVOCATION_ID | JOURNAL_STREAM | FORCE_COLOR | COLUMNS | LANGUAGE | LC_* | \
+        TMOUT | CDPATH | BASH_ENV | POSIXLY_CORRECT | MAKEFLAGS) unset "${name}" ;;
+    esac
+  done
+  # Downloads still need the caller's proxy.
+  if [[ -n "${http_proxy:-}${HTTP_PROXY:-}${https_proxy:-}${HTTPS_PROXY:-}" ]]; then
+    export no_proxy="localhost,127.0.0.1,::1,${no_proxy:-${NO_PROXY:-}}"
+    export NO_PROXY="${no_proxy}"
+  fi
+  export LANG=C.UTF-8
+  umask 022
+}
 
 # Every program that the tests start and that a minimal Debian lacks.
 needed_tools() {
@@ -38,14 +65,18 @@ shell_scripts() {
     xargs -0 --max-procs="$(nproc)" --max-args=16 shellcheck --external-sources
 }
 
-# Prepares bundles of masterd and the embedded server, and a class archive of Apache ZooKeeper. They halve the start
-# time of the hundreds of daemons and servers that the tests start.
-quick_starts() {
+# Bundles of masterd and the embedded server halve the start time of the hundreds of daemons that the tests start.
+bundles() {
   rm -rf "${quick}"
   "${deno}" bundle --quiet --platform deno --code-splitting --outdir "${quick}" main.ts
   # At each start, Deno would read all parts whose names it finds in import().
   sed -i -E 's/\bimport\(("\.\/[^"]+")\)/import(String(\1))/g' "${quick}"/*.js
   "${deno}" bundle --quiet --platform deno --output "${quick}/server.js" tests/support/embedded_server_program.ts
+}
+
+# A class archive does the same for Apache ZooKeeper.
+quick_starts() {
+  bundles
   "${deno}" run --no-check --allow-all tests/support/class_archive.ts "${quick}/zookeeper.jsa"
 }
 
@@ -102,8 +133,8 @@ tools_stage() {
   return 1
 }
 
-quick_start_stage() {
-  stage "quick starts" "${tools}/test/suite.sh" --quick-starts
+quick_start_stage() { # --bundles|--quick-starts
+  stage "bundles" "${tools}/test/suite.sh" "$1"
   # Saves each guard the search for Deno.
   MASTERD_DENO="$("${deno}" --path)"
   export MASTERD_DENO MASTERD_MAIN="${quick}/main.js" MASTERD_TEST_SERVER_BUNDLE="${quick}/server.js"
@@ -111,7 +142,7 @@ quick_start_stage() {
   [[ ! -e "${quick}/zookeeper.jsa" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${quick}/zookeeper.jsa"
 }
 
-# The tests that have more rounds or variants than `make test` runs. tools/faults.sh covers those of tests/faults.
+# The tests that have more rounds or variants than `make test-all` runs. tools/faults.sh covers those of tests/faults.
 campaign_stages() {
   local files
   local directories=(tests/flink tests/recipes tests/shell/advice tests/browser tests/integration tests/differential tests/unit)
@@ -132,16 +163,19 @@ operation_stages() {
     # Alone, because other tests would stall its hosts for longer than the default failover time tolerates.
     deno_tests "tutorial" "${tutorial}"
   else
-    printf '\nNot run: cluster tests, because this machine does not allow network namespaces\n'
+    stage "cluster tests" sh -c 'echo "Not run, because this machine does not allow network namespaces"; false'
   fi
   deno_tests "cluster, Flink, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
 }
 
 daemon_stages() {
-  local integration
-  mapfile -t integration < <(find tests/integration -name '*_test.ts' -not -path 'tests/integration/cli/*' | sort)
+  local files tested=("${first_tier_only[@]}")
+  # A full run repeats them on Apache ZooKeeper.
+  [[ "${MASTERD_TEST_FULL:-}" != 1 ]] || tested=("${first_tier_only[0]}")
+  mapfile -t files < <(find tests/{faults,simulation,differential,integration} -name '*_test.ts' \
+    -not -path 'tests/integration/cli/*' | grep -vxF "${tested[@]/#/-e}" | sort)
   # In parallel, because most tests mostly wait for sessions to expire.
-  deno_tests "integration and fault tests" tests/{faults,simulation,differential} "${integration[@]}"
+  deno_tests "integration and fault tests" "${files[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
@@ -150,23 +184,31 @@ daemon_stages() {
   old_runtime_stage
 }
 
-# The tools come first, so that a user who must install them need not wait for the other stages to learn that.
-all_stages() {
+first_tier_stages() {
+  unit_stage
+  quick_start_stage --bundles
+  stage "Flink's example through the scripts" tests/example/in_copy.sh
+  # Few at a time, because some of these tests need short sessions.
+  DENO_JOBS=$((DENO_JOBS < 3 ? DENO_JOBS : 3)) MASTERD_TEST_ZOOKEEPER=embedded \
+    deno_tests "simulation, faults, failsafe mode, saved files, state and status" \
+    tests/faults/quick_test.ts "${first_tier_only[@]}" tests/integration/daemon/zookeeper_test.ts
+}
+
+second_tier_stages() {
   local has_tools=1
   start_side_stages source_stages
   tools_stage || has_tools=0
-  unit_stage
   finish_side_stages "format, lint and types"
   stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
   ((has_tools)) || return 0
-  quick_start_stage
+  quick_start_stage --quick-starts
   daemon_stages
   operation_stages
 }
 
 with_servers() { # FUNCTION
   tools_stage || return 0
-  quick_start_stage
+  quick_start_stage --quick-starts
   "$1"
 }
 
@@ -181,12 +223,16 @@ readonly quorum_tests="tests/integration/zookeeper_server"
 readonly disk_faults="${quorum_tests}/storage_faults_test.ts,${quorum_tests}/durability_faults_test.ts"
 
 main() {
+  forget_settings
   # More jobs than cores, because tests wait more than they compute.
   export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 4))}"
   case "${1:-}" in
     --needed-tools) needed_tools ;;
     --shell-scripts) shell_scripts ;;
     --quick-starts) quick_starts ;;
+    --bundles) bundles ;;
+    --first-tier) is_quiet=1 && deno_stage && first_tier_stages && summary ;;
+    --second-tier) deno_stage && second_tier_stages && summary ;;
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
     --unit) deno_stage && unit_stage && summary ;;
@@ -195,8 +241,8 @@ main() {
       deno_stage && source_stages && unit_stage &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
-    "") deno_stage && all_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--operations|--fast|--unit|--newest|--campaigns]" >&2 && exit 64 ;;
+    "") deno_stage && first_tier_stages && second_tier_stages && summary ;;
+    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--operations|--fast|--unit|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 

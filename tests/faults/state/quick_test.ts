@@ -1,5 +1,6 @@
 /** A small version of the state fault tests that runs from the sources. */
 import assert from "node:assert/strict";
+import { testSeed } from "../../support/random_source.ts";
 import { startCluster } from "../small_cluster.ts";
 import { firstOrAll } from "../../support/full_run.ts";
 import { FAILOVERS } from "./failovers.ts";
@@ -13,7 +14,7 @@ const STATE_FAILOVERS = [
 
 Deno.test("T31: acknowledged writes survive each failover, and no late put is applied", async () => {
   await using cluster = await startCluster();
-  const seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]);
+  const seed = testSeed();
   const stateRuns = new StateRuns();
   for (const kind of firstOrAll(5, STATE_FAILOVERS)) {
     const failover = FAILOVERS[kind];

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { runStatus, workerCluster } from "../../support/daemons/status.ts";
-import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { type LocalCluster, SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 
 const ALLOWED = "masterd.zookeeper.tick-time: 500 ms\nmasterd.drill.allowed: true\n";
 
@@ -26,7 +26,10 @@ Deno.test("drill --rounds runs that many switchovers and measures the gap of eac
 });
 
 Deno.test("drill --kill kills the leader on this host, and continues when it is back", async () => {
-  await using cluster = await workerCluster({ conf: ALLOWED });
+  await using cluster = await workerCluster({
+    sessionTimeout: `${SHORT_SESSION_MS} ms`,
+    conf: ALLOWED,
+  });
   const [first, second] = cluster.names;
   const { leader } = await cluster.start();
   assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);

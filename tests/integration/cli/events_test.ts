@@ -1,10 +1,12 @@
 import assert from "node:assert/strict";
+import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { untilHeartbeats } from "../../support/prometheus_text.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../support/daemons/status.ts";
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
   await using cluster = await workerCluster({
+    sessionTimeout: `${SHORT_SESSION_MS} ms`,
     conf: "masterd.zookeeper.tick-time: 500 ms\n",
   });
   const [first, second] = cluster.names;

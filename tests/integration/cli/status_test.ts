@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect, joinPath } from "zookeeper";
+import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../support/plain_http_server.ts";
 import { until } from "../../support/until.ts";
@@ -41,7 +42,7 @@ Deno.test("status --wait returns once a cluster has started, and status then sho
 });
 
 Deno.test("status reports a frozen leader, and the new one after the old one resumes", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await workerCluster({ conf: SHORT_SESSION });
   const { leader } = await cluster.start();
   assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   leader.signal("SIGSTOP");
@@ -113,7 +114,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
 });
 
 Deno.test("status reports masters without ZooKeeper, and exits immediately when interrupted", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await workerCluster({ conf: SHORT_SESSION });
   const { leader, standby } = await cluster.start();
   assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   cluster.server.freeze();

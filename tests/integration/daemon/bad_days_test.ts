@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
@@ -34,7 +35,7 @@ async function twoMembers(sessionMs = 5000) {
 }
 
 Deno.test("the only master leads again after a crash, but its replacement needs an operator", async () => {
-  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(SHORT_SESSION + CONF, { "conf/workers": "" });
   const { home, ports: [port] } = cluster;
   await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${port}\n`);
   for (let start = 0; start < 2; start++) {

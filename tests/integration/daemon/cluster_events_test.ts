@@ -3,6 +3,7 @@ import { connect, ZooKeeper } from "zookeeper";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { EventReader } from "../../support/event_reader.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";
@@ -11,7 +12,7 @@ import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 
 const CONF = "masterd.zookeeper.tick-time: 500 ms\n";
 /** Of LocalCluster. */
-const SESSION_TIMEOUT_MS = 5000;
+
 const HISTORY = "/flink/cluster_one/masterd/history";
 const BOUND = (line: string) => line.includes("master bound");
 const signal = new AbortController().signal;
@@ -49,7 +50,7 @@ const causes = ({ history }: ClusterDocument) => history.map(({ cause }) => caus
 
 /** Starts two masters and waits until both know that the first one leads. */
 async function start(conf = CONF) {
-  const cluster = await workerCluster({ conf });
+  const cluster = await workerCluster({ sessionTimeout: `${SHORT_SESSION_MS} ms`, conf });
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   const standby = cluster.master(second);
@@ -66,14 +67,17 @@ Deno.test("the history contains the whole outage if the session of a frozen lead
   leader.signal("SIGSTOP");
   const { history: [newest] } = await untilDocument(second, ({ history }) => history.length === 2);
   assert.equal(newest!.cause, "expired");
-  assert.ok(newest!.gapMs! > SESSION_TIMEOUT_MS / 2, String(newest!.gapMs));
+  assert.ok(newest!.gapMs! > SHORT_SESSION_MS / 2, String(newest!.gapMs));
   const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
   const measuredS = metrics.get("masterd_failover_duration_seconds_sum")!;
-  assert.ok(measuredS * 1000 > SESSION_TIMEOUT_MS / 2, String(measuredS));
+  assert.ok(measuredS * 1000 > SHORT_SESSION_MS / 2, String(measuredS));
 });
 
 Deno.test("the history has no gap, instead of a short one, after a power failure of all hosts", async () => {
-  await using cluster = await workerCluster({ conf: CONF });
+  await using cluster = await workerCluster({
+    sessionTimeout: `${SHORT_SESSION_MS} ms`,
+    conf: CONF,
+  });
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   await untilDocument(first, ({ history }) => history.length === 1);

@@ -5,8 +5,8 @@ import { MemberFile } from "../../../src/election/failsafe/member_store.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
-import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
+import { type LocalCluster, SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 
 const CONF = `masterd.failsafe: true
 masterd.jobmanager.command: ["sh", "-c", "echo $MASTERD_EPOCH >>starts; exec sleep 600"]
@@ -23,7 +23,7 @@ async function startMasters(cluster: LocalCluster) {
 }
 
 Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader's session", async () => {
-  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(SHORT_SESSION + CONF, { "conf/workers": "" });
   const { server, home, ports: [first, second] } = cluster;
   const { status: before } = await startMasters(cluster);
   const state = await stateClient(cluster, first);
@@ -76,7 +76,7 @@ Deno.test("a switchover waits for the promise that its target gave before a rest
 });
 
 Deno.test("a master that the dead leader did not know leads only after reset-failsafe --force", async () => {
-  await using cluster = await stateCluster(CONF, { "conf/workers": "" });
+  await using cluster = await stateCluster(SHORT_SESSION + CONF, { "conf/workers": "" });
   const { home, ports: [first, second] } = cluster;
   await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${first}\n`);
   const leader = cluster.master(first);
@@ -98,7 +98,7 @@ Deno.test("a master that the dead leader did not know leads only after reset-fai
 });
 
 Deno.test("the state is not replaced under a leader that has no session", async () => {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const [{ home, link, port }] = cluster.masters;
   await Deno.writeTextFile(`${home.homeDir}/conf/masters`, `localhost:${port}\n`);
   cluster.masters[0].start([], "-D", "masterd.failsafe=true");

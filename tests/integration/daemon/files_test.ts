@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { until } from "../../support/until.ts";
 import { filesCluster } from "../../support/daemons/files_cluster.ts";
 import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
@@ -57,7 +58,7 @@ masterd.jobmanager.ready: "exec: test -e data/jobs"
 masterd.jobmanager.files: data/
 masterd.jobmanager.files-interval: 100 ms`;
 
-const SHORT_SESSION = `high-availability.zookeeper.client.session-timeout: 4 s
+const SHORT_SESSION = `high-availability.zookeeper.client.session-timeout: ${SHORT_SESSION_MS} ms
 masterd.zookeeper.tick-time: 250 ms`;
 
 Deno.test("newer files are not replaced without the operator's decision", async (t) => {
@@ -132,7 +133,7 @@ Deno.test("newer files are not replaced without the operator's decision", async 
 });
 
 Deno.test("a leader keeps its files after an outage of ZooKeeper", async () => {
-  await using cluster = await filesCluster(() => CONF);
+  await using cluster = await filesCluster(() => `${CONF}\n${SHORT_SESSION}`);
   const { a } = cluster;
   await a.start("leader");
   await a.until(({ state }) => state?.files?.count === 1);

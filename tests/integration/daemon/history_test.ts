@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { PastLeadership } from "../../../src/api/cluster_document.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
 import { until } from "../../support/until.ts";
 
 const SETTINGS = `masterd.jobmanager.command: sleep 600
@@ -61,7 +61,7 @@ Deno.test("history dates a stop for the lease from the last heartbeat, if the le
 async function replaceInFailsafeMode(
   { failsCommand }: { failsCommand: boolean },
 ): Promise<{ listedMs: number; servedMs: number }> {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const { masters: [a, b], zk } = cluster;
   for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
     await master.configure(

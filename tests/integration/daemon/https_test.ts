@@ -4,14 +4,11 @@ import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import type { TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
+import { SHORT_SESSION, SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
-import {
-  SESSION_TIMEOUT_MS,
-  StateApiClient,
-  stateCluster,
-} from "../../support/daemons/state_api.ts";
+import { StateApiClient, stateCluster } from "../../support/daemons/state_api.ts";
 
 const FILES = ["rest", "internal"].map((port) =>
   `masterd.${port}.tls.cert-file: host.pem
@@ -107,7 +104,7 @@ Deno.test("check-config names unusable and expired certificates, and a port that
 
 for (const isSecure of [false, true]) {
   Deno.test(`a leader keeps its lease beside slow clients and 5,000 idle connections on each port, TLS: ${isSecure}`, async () => {
-    await using cluster = await stateCluster(isSecure ? MUTUAL : "");
+    await using cluster = await stateCluster(SHORT_SESSION + (isSecure ? MUTUAL : ""));
     const tls = isSecure ? await issue(cluster.home) : undefined;
     const [web] = cluster.ports;
     const master = cluster.home.startWithOpenFiles(
@@ -142,7 +139,7 @@ for (const isSecure of [false, true]) {
       if (count % 250 === 0) await check();
     }
     // A lease that was not renewed has ended by then.
-    const endMs = performance.now() + SESSION_TIMEOUT_MS;
+    const endMs = performance.now() + SHORT_SESSION_MS;
     await until(check, () => performance.now() > endMs);
     assert.equal((await status()).leader?.leaderSessionId, leader!.leaderSessionId);
     assert.match(master.text, /too many connections/);

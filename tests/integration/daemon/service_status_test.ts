@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { runStatus, workerCluster } from "../../support/daemons/status.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
 
 Deno.test("a leader survives a hang-up, names its program, and the history includes its slow stop", async () => {
   const script = "trap 'sleep 1; exit' TERM; while :; do sleep 0.1; done # secret";
@@ -47,7 +47,7 @@ const HIDE_PROCESSES = [
 Deno.test("doctor names the sandbox of a failing check, and says since when the service is down", {
   ignore: !new Deno.Command("unshare", { args: [...HIDE_PROCESSES, "true"] }).outputSync().success,
 }, async () => {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const [a] = cluster.masters;
   await Deno.writeTextFile(`${a.home.homeDir}/conf/masters`, `localhost:${a.port}\n`);
   await a.configure(

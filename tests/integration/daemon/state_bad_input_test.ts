@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { memoryOf } from "../../support/process_tree.ts";
 import { leading, stateClient, TOKEN, unfinishedBlobs } from "../../support/daemons/state_api.ts";
-import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { type LocalCluster, SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 
 const MEBIBYTE = 1024 * 1024;
 
@@ -121,7 +121,7 @@ async function unfinished(cluster: LocalCluster): Promise<number> {
 }
 
 Deno.test("a leader that loses leadership during a put does not apply it, and reports this", async () => {
-  await using own = await leading();
+  await using own = await leading(SHORT_SESSION);
   const { state, cluster, master } = own;
   await state.put("checkpoint", "old");
   const begun = Promise.withResolvers<void>();
@@ -145,7 +145,7 @@ Deno.test("a leader that loses leadership during a put does not apply it, and re
 });
 
 Deno.test("a leader that is frozen during a put until another leads does not apply it", async () => {
-  await using own = await leading();
+  await using own = await leading(SHORT_SESSION);
   const { state, cluster, master } = own;
   await state.put("checkpoint", "old");
   const second = cluster.ports[1];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 import { until } from "../../support/until.ts";
 import {
   leading,
@@ -182,7 +183,7 @@ for (let value = start + 1;; value++) {
 `;
 
 Deno.test("a value acknowledged to one leader's command is available to the next leader's", async () => {
-  await using cluster = await stateCluster();
+  await using cluster = await stateCluster(SHORT_SESSION);
   const { homeDir } = cluster.home;
   await Deno.writeTextFile(`${homeDir}/count.js`, COUNTING);
   const command = JSON.stringify([

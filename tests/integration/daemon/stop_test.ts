@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { isAlive } from "../../support/process_tree.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
 
 /** After SIGINT, the command runs until the file `done` exists in its directory. */
 async function slowCluster(settings = "", prefix: (shared: string) => string[] = () => []) {
-  const cluster = await twoMasters();
+  const cluster = await twoMasters(EXPIRING);
   const script = `$SIG{INT} = sub { mkdir "stopping" }; ` +
     `mkdir "started"; select undef, undef, undef, 0.05 until -e "done"`;
   for (const master of cluster.masters) {

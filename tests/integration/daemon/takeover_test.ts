@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
-import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 
@@ -14,7 +14,7 @@ function takeOver({ home }: TestMaster): Promise<{ code: number; text: string }>
 }
 
 Deno.test("takeover --force serves without ZooKeeper, until that elects the master", async () => {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const [master] = cluster.masters;
   const { home, link, port } = master;
   const start = async (index: number): Promise<string[]> => {

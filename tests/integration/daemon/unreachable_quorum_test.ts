@@ -6,7 +6,7 @@ import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { ClusterCollector } from "../../../src/diagnosis/collect/cluster_collector.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
 
 const signal = new AbortController().signal;
 
@@ -53,7 +53,7 @@ Deno.test("`masterd leader` reports an unreachable quorum, exit code 1", async (
 });
 
 Deno.test("the status waits for a ZooKeeper that is only slow", async () => {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const [{ link, home: { homeDir } }] = cluster.masters;
   const { configuration } = await loadConfiguration({
     homeDir,

@@ -1,11 +1,11 @@
 /** What happens to the changes of a leader that has lost its lease, and could not save them. */
 import assert from "node:assert/strict";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
-import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
 import { until } from "../../support/until.ts";
 
 Deno.test("unsaved changes after the end of a lease", async (t) => {
-  await using cluster = await twoMasters();
+  await using cluster = await twoMasters(EXPIRING);
   const { masters: [a, b], shared } = cluster;
   const data = `${a.home.homeDir}/data`;
   for (const master of [a, b]) {

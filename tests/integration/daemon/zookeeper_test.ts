@@ -5,19 +5,18 @@ import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
-import { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import {
+  LocalCluster,
+  LONG_SESSION_MS,
+  SHORT_SESSION,
+  SHORT_SESSION_MS,
+} from "../../support/daemons/local_cluster.ts";
 
-const SESSION_TIMEOUT_MS = 2000;
 const TICK_MS = 500;
 // Extra time for a busy machine.
 const SLACK_MS = 3000;
 const NAMESPACE = "/flink/cluster_one";
 const signal = new AbortController().signal;
-
-function shortSessionCluster(conf = ""): Promise<LocalCluster> {
-  const sessionTimeout = `${SESSION_TIMEOUT_MS} ms`;
-  return LocalCluster.create({ server: { tickTimeMs: TICK_MS }, sessionTimeout, conf });
-}
 
 async function statusOf(port: number, path: string): Promise<number> {
   return (await call(`http://localhost:${port}${path}`, { method: "GET", signal })).status;
@@ -29,7 +28,10 @@ function untilStatus(port: number, path: string, status: number): Promise<number
 }
 
 Deno.test("a killed leader is replaced, the worker follows, and the old leader returns as standby", async () => {
-  await using cluster = await shortSessionCluster();
+  await using cluster = await LocalCluster.create({
+    server: { tickTimeMs: TICK_MS },
+    conf: SHORT_SESSION,
+  });
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await leader.waitForLine(PUBLISHED);
@@ -41,7 +43,7 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
   await worker.waitForLine(`registered with leader address=http://localhost:${first}`);
 
   await leader.kill();
-  await standby.waitForLine(PUBLISHED, { limitMs: SESSION_TIMEOUT_MS + TICK_MS + SLACK_MS });
+  await standby.waitForLine(PUBLISHED, { limitMs: SHORT_SESSION_MS + TICK_MS + SLACK_MS });
   await untilStatus(second, "/leader", 200);
   await worker.waitForLine(`registered with leader address=http://localhost:${second}`);
   cluster.master(first);
@@ -52,10 +54,7 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
 });
 
 Deno.test("a stopped leader is replaced before its session could expire", async () => {
-  await using cluster = await shortSessionCluster(
-    // Long enough that no failover of this test can be caused by an expired session.
-    "high-availability.zookeeper.client.session-timeout: 10 s\n",
-  );
+  await using cluster = await LocalCluster.create();
   const masters = cluster.ports.map((port) => ({ port, process: cluster.master(port) }));
   await Promise.any(masters.map(({ process }) => process.waitForLine(PUBLISHED)));
   await Promise.all(masters.map(({ port }) => untilStatus(port, "/ready", 200)));
@@ -67,7 +66,7 @@ Deno.test("a stopped leader is replaced before its session could expire", async 
     const from = standby.process.lines.length;
     assert.equal((await leader.process.stop()).code, 0);
     assert.ok(leader.process.text.includes("leadership released"), leader.process.text);
-    await standby.process.waitForLine(PUBLISHED, { from, limitMs: SLACK_MS });
+    await standby.process.waitForLine(PUBLISHED, { from, limitMs: LONG_SESSION_MS / 3 });
     await untilStatus(standby.port, "/leader", 200);
     leader.process = cluster.master(leader.port);
     await untilStatus(leader.port, "/standby", 200);
@@ -75,7 +74,10 @@ Deno.test("a stopped leader is replaced before its session could expire", async 
 });
 
 Deno.test("masters survive a restart of ZooKeeper, and one leads again", async () => {
-  await using cluster = await shortSessionCluster();
+  await using cluster = await LocalCluster.create({
+    server: { tickTimeMs: TICK_MS },
+    conf: SHORT_SESSION,
+  });
   const [port] = cluster.ports;
   const master = cluster.master(port);
   await master.waitForLine(PUBLISHED);
@@ -90,7 +92,9 @@ Deno.test("masters survive a restart of ZooKeeper, and one leads again", async (
 
 Deno.test("a master that fails to start leaves nothing behind in ZooKeeper", async () => {
   const port = freePort();
-  await using cluster = await shortSessionCluster(`high-availability.jobmanager.port: ${port}\n`);
+  await using cluster = await LocalCluster.create({
+    conf: `high-availability.jobmanager.port: ${port}\n`,
+  });
   await using zk = await cluster.connect();
   {
     using _taken = Deno.listen({ hostname: "localhost", port: cluster.ports[0] });
@@ -108,7 +112,7 @@ Deno.test("a master that fails to start leaves nothing behind in ZooKeeper", asy
 });
 
 Deno.test("other nodes in the latch path are reported once and do not block the election", async () => {
-  await using cluster = await shortSessionCluster();
+  await using cluster = await LocalCluster.create();
   await using zk = await cluster.connect();
   const latch = `${NAMESPACE}/leader/latch`;
   for (const name of ["0config", "latch-", "_c_x-lock-0000000000"]) {

@@ -4,7 +4,7 @@ import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { stateCluster } from "../../support/daemons/state_api.ts";
 import { LoadBalancer, type LoadBalancerOptions } from "./load_balancer.ts";
-import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { type LocalCluster, SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 
 const PROGRAM = fileURLToPath(new URL("leader_program.ts", import.meta.url));
 
@@ -17,7 +17,7 @@ export interface Balanced extends AsyncDisposable {
 /** The first of the masters leads. */
 export async function startBalanced(options: LoadBalancerOptions = {}): Promise<Balanced> {
   await using stack = new AsyncDisposableStack();
-  const cluster = stack.use(await stateCluster());
+  const cluster = stack.use(await stateCluster(SHORT_SESSION));
   const masters = cluster.ports as [number, number];
   const commands = freePorts(2) as [number, number];
   await Deno.writeTextFile(

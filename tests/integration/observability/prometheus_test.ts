@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 import { until } from "../../support/until.ts";
 import { freePort } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
@@ -120,7 +121,7 @@ masterd.jobmanager.restart-delay: 100 ms
 
 Deno.test("metrics count storage failures and lost connections", async () => {
   // A file in place of the directory also stops root.
-  await using cluster = await stateCluster("", { storage: "" });
+  await using cluster = await stateCluster(SHORT_SESSION, { storage: "" });
   const [port] = cluster.ports;
   cluster.master(port);
   await untilMeasured(port, (now) => now.get('masterd_state_health{state="healthy"}') === 1);
@@ -141,7 +142,7 @@ Deno.test("metrics count storage failures and lost connections", async () => {
 });
 
 Deno.test("Prometheus with the shipped files shows the leader, and alerts when there is none", async () => {
-  await using cluster = await stateCluster();
+  await using cluster = await stateCluster(SHORT_SESSION);
   const [first, second] = cluster.ports;
   const masters: TestProcess[] = [];
   for (const port of cluster.ports) {

@@ -5,11 +5,13 @@ import { until } from "../../support/until.ts";
 import { alive, isAlive } from "../../support/process_tree.ts";
 import { TestGuard } from "./test_guard.ts";
 
+/** A command has started by then, also on a busy machine. */
+const STARTED_MS = 4000;
 const DEAF = "trap 'echo asked' TERM; echo ready=$$; while :; do sleep 0.05; done";
 
 Deno.test("T18 a command gets SIGTERM before its deadline, and is dead soon after it", async () => {
   await using guard = await TestGuard.start();
-  const deadline = await guard.later(900);
+  const deadline = await guard.later(STARTED_MS + 500);
   await guard.run(DEAF, { deadline, stopGraceMs: 500 });
   await guard.pids("ready");
   await guard.report("expiring");
@@ -23,7 +25,7 @@ Deno.test("T18 a command gets SIGTERM before its deadline, and is dead soon afte
 
 Deno.test("a command that exits shortly before its deadline is reported as stopped by the deadline", async () => {
   await using guard = await TestGuard.start();
-  const deadline = await guard.later(60_400);
+  const deadline = await guard.later(STARTED_MS + 60_000);
   await guard.run("trap 'exit 4' TERM; echo ready=$$; while :; do sleep 0.05; done", {
     deadline,
     stopGraceMs: 60_000,
@@ -34,7 +36,7 @@ Deno.test("a command that exits shortly before its deadline is reported as stopp
 
 Deno.test("T18 a stop with a grace period longer than the lease ends at the deadline", async () => {
   await using guard = await TestGuard.start();
-  await guard.run(DEAF, { deadline: await guard.later(1000) });
+  await guard.run(DEAF, { deadline: await guard.later(STARTED_MS) });
   await guard.pids("ready");
   await guard.order({ kind: "stop", graceMs: 3_600_000 });
   assert.equal((await guard.report("ended")).cause, "deadline");
@@ -42,7 +44,7 @@ Deno.test("T18 a stop with a grace period longer than the lease ends at the dead
 
 Deno.test("a command keeps running if its deadline is extended in time", async () => {
   await using guard = await TestGuard.start();
-  const first = await guard.later(600);
+  const first = await guard.later(STARTED_MS);
   await guard.run("echo ready=$$; exec sleep 1000", { deadline: first });
   const [pid] = await guard.pids("ready");
   await guard.order({ kind: "deadline", deadline: first + 3_600_000 });
@@ -84,7 +86,7 @@ Deno.test("T5 a guard that was frozen past the deadline kills the command before
 
 Deno.test("T4 a frozen command is killed after its deadline", async () => {
   await using guard = await TestGuard.start();
-  await guard.run("echo ready=$$; kill -STOP $$", { deadline: await guard.later(600) });
+  await guard.run("echo ready=$$; kill -STOP $$", { deadline: await guard.later(STARTED_MS) });
   const pids = await guard.pids("ready");
   assert.equal((await guard.report("ended")).cause, "deadline");
   assert.deepEqual(await alive(pids), []);

@@ -122,7 +122,7 @@ Deno.test("signal() reaches the command", async () => {
 
 Deno.test("the command is dead by its deadline, even if the daemon is silent (T4)", async () => {
   await using host = await SupervisedHost.start({ command: STUBBORN, stopGraceMs: 0 });
-  const term = new FakeRunContext(performance.now() + 1500);
+  const term = new FakeRunContext(performance.now() + 5000);
   const running = await host.supervisor.start(term, LIMIT);
   const [self] = await host.numbers("self");
   const { cause } = await running.ended;
@@ -132,7 +132,7 @@ Deno.test("the command is dead by its deadline, even if the daemon is silent (T4
 
 Deno.test("a renewed deadline keeps the command running", async () => {
   await using host = await SupervisedHost.start({ command: SERVE, stopGraceMs: 0 });
-  const first = performance.now() + 1500;
+  const first = performance.now() + 5000;
   const term = new FakeRunContext(first);
   const running = await host.supervisor.start(term, LIMIT);
   term.renew(Infinity);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { testSeed } from "../../support/random_source.ts";
 import { DurabilityRun } from "./durability/durability_run.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 
@@ -6,7 +7,7 @@ const KILLS = shortOrFull(3, 10);
 const MAX_KILLS = 50;
 
 Deno.test("a server killed under load keeps every acknowledged write and session", async () => {
-  const seed = Number(Deno.env.get("SEED") ?? crypto.getRandomValues(new Uint32Array(1))[0]);
+  const seed = testSeed();
   console.log(`SEED=${seed}`);
   await using run = await DurabilityRun.start({ seed });
   const { report } = run;

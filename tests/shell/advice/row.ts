@@ -21,7 +21,7 @@ export interface Row<S> {
   finding: string | readonly string[];
   /** Tells apart several rows of one finding. */
   when?: string;
-  /** It restarts daemons or waits long, so `make faults` runs it, but not `make test`. */
+  /** It restarts daemons or waits long, so `make faults` runs it, but not `make test-all`. */
   isSlow?: true;
   cause: (site: S) => unknown;
   /**

@@ -7,7 +7,7 @@ import type { TestProcess } from "../process.ts";
 import { testTimeout } from "../test_timeout.ts";
 import { until } from "../until.ts";
 import { MasterdHome } from "./masterd_home.ts";
-import { mastersFile } from "./local_cluster.ts";
+import { LONG_SESSION_MS, mastersFile } from "./local_cluster.ts";
 
 /** A master with its own installation, and so with its own files. */
 export class FilesHost {
@@ -69,7 +69,7 @@ export async function filesCluster(conf: (directory: string) => string) {
   let server = await EmbeddedServer.start(options);
   stack.defer(() => server.stop());
   const lines = `high-availability: zookeeper
-high-availability.zookeeper.client.session-timeout: 10 s
+high-availability.zookeeper.client.session-timeout: ${LONG_SESSION_MS} ms
 high-availability.storageDir: "zookeeper:"
 jobmanager.bind-host: localhost
 rest.bind-address: localhost

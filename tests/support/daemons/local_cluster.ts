@@ -13,6 +13,13 @@ import { clusterConf, MasterdHome, PUBLISHED } from "./masterd_home.ts";
 
 const { signal } = new AbortController();
 
+/** No stall of a busy machine ends this session. */
+export const LONG_SESSION_MS = 30_000;
+export const SHORT_SESSION_MS = 5000;
+/** A line of flink-conf.yaml for a test that waits for the end of a session or a lease. */
+export const SHORT_SESSION =
+  `high-availability.zookeeper.client.session-timeout: ${SHORT_SESSION_MS} ms\n`;
+
 type Quorum = AsyncDisposable & { address: string };
 type Ports = readonly [number, number, ...number[]];
 
@@ -21,7 +28,7 @@ export interface LocalClusterOptions {
   conf?: string;
   /** More files, by their path in the installation. */
   files?: Readonly<Record<string, string>>;
-  /** By default 5 s: dead masters disappear soon, and a leader keeps its lease on a busy machine. */
+  /** By default `LONG_SESSION_MS`. */
   sessionTimeout?: string;
   /** By default 2. */
   masterCount?: number;
@@ -44,7 +51,8 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
   static async create(
     options: LocalClusterOptions & { server?: ZooKeeperServerOptions } = {},
   ): Promise<LocalCluster> {
-    return await LocalCluster.on(await ZooKeeperServer.start(options.server), options);
+    const server = { maxSessionTimeoutMs: LONG_SESSION_MS, ...options.server };
+    return await LocalCluster.on(await ZooKeeperServer.start(server), options);
   }
 
   /** Creates a cluster on this server or ensemble, and disposes of it with the cluster. */
@@ -52,7 +60,8 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
     server: Server,
     options: LocalClusterOptions = {},
   ): Promise<LocalCluster<Server>> {
-    const { conf, files, sessionTimeout = "5 s", masterCount = 2, masters = mastersFile } = options;
+    const { conf, files, masterCount = 2, masters = mastersFile } = options;
+    const { sessionTimeout = `${LONG_SESSION_MS} ms` } = options;
     await using stack = new AsyncDisposableStack();
     stack.use(server);
     const ports = freePorts(masterCount) as [number, number];
@@ -107,7 +116,7 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
     return this.home.start("taskmanager");
   }
 
-  /** Starts a leader on the first port, a standby on the second, and a worker. */
+  /** Starts a leader on the first port, a standby on the second, and a worker, and waits until they know each other. */
   async start(): Promise<{ leader: TestProcess; standby: TestProcess; worker: TestProcess }> {
     const leader = await this.leader();
     const standby = this.master(this.ports[1]);
@@ -115,6 +124,11 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
     const isQueued = ({ masters }: ClusterDocument) =>
       masters.length === 2 && masters.every((one) => one.isRegistered && one.place !== null);
     await until(() => this.document(this.ports[0]), isQueued);
+    await this.untilStatus(
+      this.ports[1],
+      ({ role, leader }) => role === "standby" && leader !== null,
+    );
+    await worker.waitForLine("registered with leader");
     return { leader, standby, worker };
   }
 

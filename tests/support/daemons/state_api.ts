@@ -6,8 +6,6 @@ import { parseJson } from "../../../src/base/json_document.ts";
 import { quickKind } from "../zookeeper_kind.ts";
 import { LocalCluster } from "./local_cluster.ts";
 
-/** With it a leader keeps its lease on a busy machine. */
-export const SESSION_TIMEOUT_MS = 5000;
 export const TOKEN = "a-token-of-the-whole-cluster";
 /** Where `blobsOf()` and `unfinishedBlobs()` look, relative to the installation. */
 export const STORAGE_DIR = "storage";
@@ -20,13 +18,12 @@ export async function stateCluster(
   files: Record<string, string> = {},
 ): Promise<LocalCluster> {
   const cluster = await LocalCluster.create({
-    server: { kind: quickKind, tickTimeMs: TICK_MS, maxSessionTimeoutMs: 20_000 },
+    server: { kind: quickKind, tickTimeMs: TICK_MS },
     conf: `high-availability.storageDir: ${STORAGE_DIR}
 masterd.zookeeper.tick-time: ${TICK_MS} ms
 masterd.token-file: token
 ${conf}`,
     files: { token: `${TOKEN}\n`, ...files },
-    sessionTimeout: `${SESSION_TIMEOUT_MS} ms`,
   });
   await Deno.chmod(cluster.path("token"), 0o600);
   return cluster;

@@ -9,7 +9,11 @@ import { TcpProxy } from "../tcp_proxy.ts";
 import { testTimeout } from "../test_timeout.ts";
 import { until } from "../until.ts";
 import { childrenWithArgument } from "../process_tree.ts";
+import { LONG_SESSION_MS } from "./local_cluster.ts";
 import { MasterdHome } from "./masterd_home.ts";
+
+/** For a test that waits for the end of a session or a lease. */
+export const EXPIRING = { sessionTimeout: "8 s" };
 
 /** A master with its own installation, and its own link to ZooKeeper. */
 export class TestMaster {
@@ -66,7 +70,7 @@ export class TestMaster {
 }
 
 /** Configures two masters with `masterd init`, and a directory that they share. Does not start them. */
-export async function twoMasters({ sessionTimeout = "8 s" } = {}) {
+export async function twoMasters({ sessionTimeout = `${LONG_SESSION_MS} ms` } = {}) {
   await using stack = new AsyncDisposableStack();
   const shared = stack.use(await MasterdHome.create({})).homeDir;
   const server = stack.use(

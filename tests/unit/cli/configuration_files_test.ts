@@ -76,17 +76,17 @@ Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a packa
 
 Deno.test(
   "findDirectories() keeps the paths of a single binary with /etc/masterd until it installs itself",
-  {
-    ignore: ["/var/lib/masterd/masterd", "/etc/state"].some(existsSync),
-  },
   () => {
     const homeOf = (command: string) =>
       findIn({ isSingleBinary: true, command, workingDirectory: "/" }, ["-c", "/etc/masterd"])
         .homeDir;
+    // masterd may be installed on the machine that runs the tests.
+    const installed = existsSync("/etc/state") ? "/etc" : "/var/lib/masterd";
+    const current = existsSync("/var/lib/masterd/masterd") ? installed : "/etc";
     assert.deepEqual(["jobmanager", "zookeeper", "init"].map(homeOf), [
-      "/etc",
-      "/etc",
-      "/var/lib/masterd",
+      current,
+      current,
+      installed,
     ]);
   },
 );

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isGone } from "../../support/process_tree.ts";
+import { isAlive } from "../../support/process_tree.ts";
 import { until } from "../../support/until.ts";
 
 const STAGES = new URL("../../../tools/test/stages.sh", import.meta.url).pathname;
@@ -117,5 +117,11 @@ Deno.test("stages are killed with the script that runs them", async () => {
   shell.kill("SIGTERM");
   while (!(await reader.read()).done);
   assert.equal((await shell.status).code, 143);
-  await until(() => isGone(pid), Boolean);
+  await until(() => isAlive(pid), (runs) => !runs);
+});
+
+Deno.test("a quiet run prints one line per stage, then the failures and the count", async () => {
+  const { lines } = await run(`is_quiet=1; stage a echo fine; stage b sh -c 'echo wrong; false'`);
+  assert.match(lines.join("\n"), /^-- a: ok.*\n-- b: FAILED.*\n\n-- what failed: b\nwrong\n/);
+  assert.equal(lines.at(-1), "1 passed, 1 failed");
 });

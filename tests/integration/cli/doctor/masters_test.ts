@@ -9,7 +9,7 @@ import { until } from "../../../support/until.ts";
 import { MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
 import { runStatus, workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
-import type { LocalCluster } from "../../../support/daemons/local_cluster.ts";
+import { type LocalCluster, SHORT_SESSION_MS } from "../../../support/daemons/local_cluster.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 const LAYOUT = electionLayout("/flink/cluster_one");
@@ -19,7 +19,10 @@ function session({ server }: LocalCluster) {
 }
 
 Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that does not answer", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster({
+    sessionTimeout: `${SHORT_SESSION_MS} ms`,
+    conf: TICK,
+  });
   const [first, second] = cluster.names;
   const nobody = await doctor(cluster);
   assert.deepEqual([nobody.code, namesOf(nobody)], [1, ["no-masters"]]);

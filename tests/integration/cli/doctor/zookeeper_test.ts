@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { connect, Permission } from "zookeeper";
 import { electionLayout } from "../../../../src/election/layout.ts";
+import { SHORT_SESSION_MS } from "../../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { freePorts } from "../../../support/ports.ts";
 import { until } from "../../../support/until.ts";
@@ -60,7 +61,10 @@ Deno.test("doctor reports missing ZooKeeper permissions for the election", async
 });
 
 Deno.test("doctor reports a clock change on a running master", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster({
+    sessionTimeout: `${SHORT_SESSION_MS} ms`,
+    conf: TICK,
+  });
   const [name] = cluster.names;
   const offset = `${cluster.home.homeDir}/offset`;
   await Deno.writeTextFile(offset, "+0");

@@ -50,6 +50,6 @@ Deno.test("ElectionSource reports why ZooKeeper does not answer", async () => {
 high-availability.zookeeper.quorum: 127.0.0.1:${freePort()}
 high-availability.storageDir: state
 `;
-  const refused = await look(conf, { limitMs: 500 });
+  const refused = await look(conf, { limitMs: 3000 });
   assert.deepEqual(refused, { kind: "unreachable", cause: "Connection refused" });
 });

@@ -124,11 +124,13 @@ Deno.test("the next server is tried in time if one does not answer", async () =>
 });
 
 Deno.test("each server gets an equal part of the session timeout", async () => {
+  using timeouts = new HeldTimeouts(25);
   await using silent = FakeServer.start();
   await using started = startSession(`${silent.address},${silent.address}`, {
     sessionTimeoutMs: 100,
   });
   await silent.accept();
+  timeouts.expire();
   await silent.accept();
   assert.match(failedAttempts(started.events)[0]!, /did not respond within 25 ms/);
 });

@@ -4,7 +4,7 @@ import {
   FrameTooLargeError,
 } from "../../../../src/zookeeper/wire/frame_splitter.ts";
 import { ProtocolError } from "../../../../src/zookeeper/wire/jute_reader.ts";
-import { seeded } from "../../../support/random_source.ts";
+import { seeded, testSeed } from "../../../support/random_source.ts";
 import { bytesOf, hex } from "../../../support/wire/bytes.ts";
 
 const LIMIT = 1_000_000;
@@ -54,7 +54,7 @@ Deno.test("FrameSplitter returns the frames wherever the stream is split", () =>
 });
 
 Deno.test("FrameSplitter returns the frames for chunks of any size", () => {
-  const seed = Math.floor(Math.random() * 2 ** 32);
+  const seed = testSeed();
   const random = seeded(seed);
   const upTo = (limit: number) => Math.floor(random() * limit);
   // Some frames are larger than the first buffer, so that it has to grow in the middle of a frame.

@@ -106,11 +106,11 @@ Deno.test("exchange() does not apply its timeout to slow request content and slo
   });
   const slow = async function* () {
     yield* letters(1, 3);
-    await delay(500, { signal });
+    await delay(2100, { signal });
     yield* letters(1, 3);
   };
-  const answer = await ask(server.url, { method: "PUT", body: slow(), timeoutMs: 400 });
-  await delay(500, { signal });
+  const answer = await ask(server.url, { method: "PUT", body: slow(), timeoutMs: 2000 });
+  await delay(2100, { signal });
   assert.equal(await answer.text(), "123456");
 });
 

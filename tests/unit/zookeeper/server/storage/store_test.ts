@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { TestDirectory } from "../../../../support/test_directory.ts";
 import { fill, OpenedStore } from "../../../../support/opened_store.ts";
+import { until } from "../../../../support/until.ts";
 
 const TWO: [bigint, string][] = [[1n, "one"], [2n, "two"]];
 
@@ -179,6 +180,16 @@ Deno.test("open() refuses a directory in use, and accepts it when the other serv
       message: `Another server, process ${Deno.pid}, uses ${directory.path()}`,
     });
   }
+  // The refused server still waits for the lock, and closes its file only when it gets it.
+  const isInDirectory = ({ name }: Deno.DirEntry) =>
+    Deno.readLink(`/proc/self/fd/${name}`).then(
+      (path) => path.startsWith(directory.path()),
+      () => false,
+    );
+  await until(
+    () => Array.fromAsync(Deno.readDir("/proc/self/fd"), isInDirectory),
+    (open) => !open.includes(true),
+  );
   await using _second = await OpenedStore.open(directory.path());
 });
 
