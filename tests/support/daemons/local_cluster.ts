@@ -15,6 +15,8 @@ const { signal } = new AbortController();
 
 /** No stall of a busy machine ends this session. */
 export const LONG_SESSION_MS = 30_000;
+/** doctor warns of a session of more than 20 ticks. */
+export const LONG_TICK_MS = 2000;
 export const SHORT_SESSION_MS = 5000;
 /** A line of flink-conf.yaml for a test that waits for the end of a session or a lease. */
 export const SHORT_SESSION =

@@ -4,7 +4,7 @@ import { exchange, type HttpAnswer } from "../../../src/net/http/client/client.t
 import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { parseJson } from "../../../src/base/json_document.ts";
 import { quickKind } from "../zookeeper_kind.ts";
-import { LocalCluster } from "./local_cluster.ts";
+import { LocalCluster, LONG_TICK_MS } from "./local_cluster.ts";
 
 export const TOKEN = "a-token-of-the-whole-cluster";
 /** Where `blobsOf()` and `unfinishedBlobs()` look, relative to the installation. */
@@ -20,7 +20,7 @@ export async function stateCluster(
   const cluster = await LocalCluster.create({
     server: { kind: quickKind, tickTimeMs: TICK_MS },
     conf: `high-availability.storageDir: ${STORAGE_DIR}
-masterd.zookeeper.tick-time: ${TICK_MS} ms
+masterd.zookeeper.tick-time: ${conf.includes("session-timeout") ? TICK_MS : LONG_TICK_MS} ms
 masterd.token-file: token
 ${conf}`,
     files: { token: `${TOKEN}\n`, ...files },

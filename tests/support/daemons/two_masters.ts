@@ -9,7 +9,7 @@ import { TcpProxy } from "../tcp_proxy.ts";
 import { testTimeout } from "../test_timeout.ts";
 import { until } from "../until.ts";
 import { childrenWithArgument } from "../process_tree.ts";
-import { LONG_SESSION_MS } from "./local_cluster.ts";
+import { LONG_SESSION_MS, LONG_TICK_MS } from "./local_cluster.ts";
 import { MasterdHome } from "./masterd_home.ts";
 
 /** For a test that waits for the end of a session or a lease. */
@@ -76,6 +76,7 @@ export async function twoMasters({ sessionTimeout = `${LONG_SESSION_MS} ms` } = 
   const server = stack.use(
     await EmbeddedServer.start({ settings: { maxSessionTimeoutMs: 600_000 } }),
   );
+  const tickMs = sessionTimeout === `${LONG_SESSION_MS} ms` ? LONG_TICK_MS : 500;
   const ports = freePorts(2);
   const masters: TestMaster[] = [];
   for (const port of ports) {
@@ -88,7 +89,7 @@ export async function twoMasters({ sessionTimeout = `${LONG_SESSION_MS} ms` } = 
       ...["--zookeeper", link.address, "--storage-dir", "zookeeper:"],
       ...["-D", `high-availability.zookeeper.client.session-timeout=${sessionTimeout}`],
       // A cut link stands for a partition of the host, in which masters cannot reach each other either.
-      ...["-D", "masterd.failsafe=false", "-D", "masterd.zookeeper.tick-time=500 ms"],
+      ...["-D", "masterd.failsafe=false", "-D", `masterd.zookeeper.tick-time=${tickMs} ms`],
     );
     assert.equal(code, 0, text);
     await Deno.writeTextFile(`${home.homeDir}/conf/workers`, "");

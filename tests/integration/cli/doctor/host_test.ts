@@ -9,8 +9,6 @@ import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
 
-const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
-
 function listen(port: number): Deno.Listener {
   return Deno.listen({ hostname: "localhost", port });
 }
@@ -18,7 +16,7 @@ function listen(port: number): Deno.Listener {
 Deno.test("doctor reports a web UI port in use and a full range of RPC ports", async () => {
   const [low] = freePorts(1) as [number];
   const range = `${low},${freePort()}`;
-  const conf = `${TICK}high-availability.jobmanager.port: ${range}\n`;
+  const conf = `high-availability.jobmanager.port: ${range}\n`;
   await using other = PlainHttpServer.start(() => Promise.resolve("hang-up"), {
     // The masters listen on whatever address that is on this host.
     hostname: "localhost",
@@ -54,7 +52,7 @@ Deno.test("doctor reports a web UI port in use and a full range of RPC ports", a
 });
 
 Deno.test("doctor reports storage that is unreachable or belongs to another cluster", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster();
   const away = `high-availability.storageDir=webhdfs://127.0.0.1:${freePort()}/flink`;
   const unreachable = await doctor(cluster, "-D", away);
   assert.ok(namesOf(unreachable).includes("storage-unreachable"));

@@ -61,7 +61,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
 });
 
 Deno.test("doctor reports a candidate other than masterd that blocks the queue or leads", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster();
   const [name] = cluster.names;
   await using zk = await session(cluster);
   await zk.createPath(LAYOUT.latch);
@@ -100,7 +100,7 @@ Deno.test("doctor reports a candidate other than masterd that blocks the queue o
 });
 
 Deno.test("doctor, status, check-config and the log report Flink in the queue, and what to do", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster();
   await cluster.leader(cluster.ports[0]);
   await using zk = await session(cluster);
   // Like Flink's candidate: a node of Curator's LeaderLatch without data.
@@ -123,7 +123,7 @@ Deno.test("doctor, status, check-config and the log report Flink in the queue, a
 });
 
 Deno.test("doctor reports two clusters with the same ID", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster();
   await using other = await MasterdHome.create({
     "conf/flink-conf.yaml": await Deno.readTextFile(`${cluster.home.homeDir}/conf/flink-conf.yaml`),
     "conf/masters": `localhost:${cluster.ports[1]}\n`,
@@ -146,7 +146,7 @@ Deno.test("doctor reports two clusters with the same ID", async () => {
 });
 
 Deno.test("doctor reports a failing command, and its master's cool-down while another leads", async () => {
-  const conf = `${TICK}masterd.jobmanager.command: ["sleep", "1000"]
+  const conf = `masterd.jobmanager.command: ["sleep", "1000"]
 masterd.jobmanager.restart-delay: 50 ms
 masterd.jobmanager.restart-attempts: 3
 masterd.jobmanager.cool-down: 60 s
@@ -168,7 +168,6 @@ Deno.test("doctor reports masters of different versions", async () => {
   const peer = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: standby() }));
   await using _ = peer;
   await using cluster = await workerCluster({
-    conf: TICK,
     masters: ([port]) => `localhost:${port}\n127.0.0.1:${peer.port}\n`,
   });
   function standby(): string {

@@ -8,8 +8,7 @@ const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; ex
 
 Deno.test("doctor explains a slow start, and a reload extends it", async () => {
   await using cluster = await workerCluster({
-    conf: `masterd.zookeeper.tick-time: 500 ms
-masterd.jobmanager.command: sleep 1000
+    conf: `masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.ready: "${CHECK}"
 masterd.jobmanager.ready-timeout: 40 s
 `,

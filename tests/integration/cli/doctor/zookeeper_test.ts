@@ -38,7 +38,7 @@ Deno.test("doctor reports a missing server, and then a lost quorum", async () =>
 });
 
 Deno.test("doctor reports missing ZooKeeper permissions for the election", async () => {
-  await using cluster = await workerCluster({ conf: TICK });
+  await using cluster = await workerCluster();
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   const { latch, masters } = electionLayout("/flink/cluster_one");
   const nobody = [{ permissions: Permission.all, id: { scheme: "digest", id: "admin:none" } }];
