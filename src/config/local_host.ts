@@ -84,22 +84,3 @@ export function localIdentity(): HostIdentity {
     addresses: Deno.networkInterfaces().map(({ address }) => address),
   };
 }
-
-// The user database may be on a server that does not respond.
-const USER_LIMIT_MS = 10_000;
-
-/** The name of the current user; undefined if it has none. */
-export async function currentUser(): Promise<string | undefined> {
-  const { success, stdout } = await new Deno.Command("id", {
-    args: ["-un"],
-    stderr: "null",
-    signal: AbortSignal.timeout(USER_LIMIT_MS),
-  }).output();
-  return success ? new TextDecoder().decode(stdout).trim() : undefined;
-}
-
-/** The name of the current user in /etc/passwd, which takes 10 ms less than `currentUser()`. */
-export async function localUser(): Promise<string | undefined> {
-  const passwd = await Deno.readTextFile("/etc/passwd").catch(() => "");
-  return new RegExp(`^(\\w[^:\\n]*):[^:\\n]*:${Deno.uid()}:`, "m").exec(passwd)?.[1];
-}

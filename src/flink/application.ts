@@ -44,6 +44,8 @@ const Progress = v.object({
   /** The job's own checkpoints have higher numbers than this. */
   originNumber: orAbsent(v.number()),
   checkpoint: orAbsent(RestorePoint),
+  /** The savepoint of a stop. No log has its path, and masterd cannot list remote storage. */
+  stop: orAbsent(RestorePoint),
 });
 
 /** An unfinished `masterd job upgrade`. */
@@ -70,6 +72,8 @@ const ApplicationEnd = v.object({
   time: v.fallback(Printable, ""),
   exception: orAbsent(Printable),
   restorePoint: orAbsent(RestorePoint),
+  /** Whether supervisors have stopped the job, and written this record, because ZooKeeper had lost it. */
+  isLost: orAbsent(v.boolean()),
 });
 
 /** One start of an application. */
@@ -92,6 +96,10 @@ const ApplicationRecord = v.object({
   originMs: orAbsent(v.number()),
   /** The last state of the previous job, if the operator has named another origin. masterd cannot check a remote path for typos. */
   skippedState: orAbsent(v.string()),
+  /** The state that Flink has restored instead of the origin. Only an operator can choose the next one. */
+  mismatch: orAbsent(v.string()),
+  /** Set until `masterd job resume` has verified the start. */
+  isResuming: orAbsent(v.boolean()),
   progress: orAbsent(Progress),
   upgrade: orAbsent(Upgrade),
   /** The settings that Flink has copied into the job. */
@@ -178,6 +186,7 @@ export function mergedEnd(first: ApplicationEnd | undefined, next: ApplicationEn
     time: first.time,
     exception: first.exception ?? next.exception,
     restorePoint: (isNewer ? next : first).restorePoint,
+    ...first.isLost && { isLost: true },
   };
 }
 
@@ -188,6 +197,11 @@ export function isSameList(one: readonly string[], other: readonly string[] | un
 /** The arguments choose the code that runs, so they have the protection of Flink's own nodes, which do the same. */
 export function argumentsPath(namespace: string): string {
   return joinPath(namespace, "masterd-arguments");
+}
+
+/** This node tells a supervisor that was cut off that an operator has removed the record. */
+export function dismissalPath(namespace: string): string {
+  return joinPath(namespace, "masterd-dismissed");
 }
 
 /** The settings with which Flink keeps the result of this start, and exits after it. */

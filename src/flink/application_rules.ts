@@ -1,8 +1,10 @@
 import { parentPath } from "zookeeper";
 import { shortText } from "../base/text/printable.ts";
+import { quoted } from "../base/text/shell_word.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import { type ApplicationEnd, runsJob } from "./application.ts";
 import { jarDifferences, RESTORE_JARS } from "./job/jars.ts";
+import { describeMismatch, shown } from "./job/origin.ts";
 import type { StoredJob } from "./job/stored_jobs.ts";
 import { isActive } from "./rest_api.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
@@ -17,8 +19,8 @@ const OUTCOMES: Readonly<Record<ApplicationEnd["outcome"], string>> = {
 const CONTINUE_UPGRADE = "Unless `masterd job upgrade` is still running, repeat it";
 
 /** Completes "The job …". */
-export function howItEnded({ outcome }: ApplicationEnd): string {
-  return OUTCOMES[outcome];
+export function howItEnded({ outcome, isLost }: ApplicationEnd): string {
+  return isLost ? "was stopped after ZooKeeper had lost its record" : OUTCOMES[outcome];
 }
 
 /** The commands that an ended application waits for. */
@@ -33,16 +35,34 @@ export const APPLICATION_ENDED: Rule<FlinkSnapshot> = rule({
   severity: "critical",
   when: ({ application }) => application?.end,
   onlyWarns: ({ outcome }) => outcome === "finished",
-  sentence: ({ outcome, time, exception, restorePoint }) =>
-    `The cluster has ended, because its job ${OUTCOMES[outcome]} at ${time}` +
-    (exception ? ` (${exception})` : "") +
-    (restorePoint?.isFinal
-      ? `; \`masterd job resume\` continues it from ${restorePoint.path}`
-      : ""),
-  advice: ({ outcome }, { application }) =>
-    (outcome === "failed" || outcome === "ended" ? "`masterd logs` shows how it ended. " : "") +
-    waysToContinue(application!.jobId),
+  sentence: (end, { application }) => {
+    const { time, exception, restorePoint } = end;
+    const ended = `The cluster has ended, because its job ${howItEnded(end)} at ${time}`;
+    if (application!.mismatch) return `${ended}: ${describeMismatch(application!)}`;
+    return ended + (exception ? ` (${exception})` : "") +
+      (restorePoint?.isFinal
+        ? `; \`masterd job resume\` continues it from ${restorePoint.path}`
+        : "");
+  },
+  advice: ({ outcome, isLost, restorePoint }, { application }) => {
+    const { jobId, mismatch, origin } = application!;
+    if (mismatch) {
+      return `Correct the job, and run \`masterd job upgrade --jar FILE --from ${asWord(origin)}\``;
+    }
+    if (isLost && restorePoint && !restorePoint.isFinal) {
+      return `To continue from the last known checkpoint, run \`masterd job resume --from ${
+        asWord(restorePoint.path)
+      }\`. If Flink has replaced it, take the next one in that directory`;
+    }
+    return (outcome === "failed" || outcome === "ended"
+      ? "`masterd logs` shows how it ended. "
+      : "") + waysToContinue(jobId);
+  },
 });
+
+function asWord(path: string | undefined): string {
+  return quoted(shown(path));
+}
 
 const UPGRADE_UNFINISHED: Rule<FlinkSnapshot> = rule({
   name: "job-upgrade-unfinished",
@@ -55,6 +75,11 @@ const UPGRADE_UNFINISHED: Rule<FlinkSnapshot> = rule({
     `An upgrade of the job is unfinished, in the step "${step}"` +
     (application!.end?.exception ? `; the job has failed (${application!.end.exception})` : ""),
   advice: (step, { application }) => {
+    if (application!.mismatch && application!.end && runsJob(step)) {
+      return `${describeMismatch(application!)}. \`masterd job resume --from ${
+        asWord(application!.origin)
+      }\` starts the previous version`;
+    }
     const last = application!.end?.restorePoint;
     return runsJob(step) && last?.isFinal
       ? `\`masterd job resume\` continues the job from ${last.path}`
@@ -64,7 +89,8 @@ const UPGRADE_UNFINISHED: Rule<FlinkSnapshot> = rule({
 
 /** After the end of the job, the daemons are meant to be stopped, so only one rule applies. Undefined until then. */
 export function ruleAfterEnd({ application }: FlinkSnapshot): Rule<FlinkSnapshot> | undefined {
-  return application?.end && (application.upgrade ? UPGRADE_UNFINISHED : APPLICATION_ENDED);
+  return application?.end &&
+    (application.upgrade && !application.end.isLost ? UPGRADE_UNFINISHED : APPLICATION_ENDED);
 }
 
 /** What to do about a cluster without JobManagers. */

@@ -21,6 +21,7 @@ import {
 } from "./application_rules.ts";
 import { refusal } from "./errors.ts";
 import type { ApplicationHosts } from "./job/hosts.ts";
+import { describeMismatch } from "./job/origin.ts";
 import type { ApplicationStore } from "./job/store.ts";
 import type { StoredJob } from "./job/stored_jobs.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
@@ -124,8 +125,11 @@ async function replaceApplication(
 
 /** Where an application that masterd forgets has left its state. An operator may pass that path to the next one. */
 export function describeLeftState(
-  { end, progress, upgrade, origin, skippedState }: Application,
+  { end, progress, upgrade, origin, skippedState, mismatch }: Application,
 ): string | undefined {
+  if (mismatch) {
+    return `The last application was cancelled, because ${describeMismatch({ mismatch, origin })}.`;
+  }
   const point = end?.restorePoint;
   if (point?.isFinal) {
     return `The last application has left its state in ${shortText(point.path, 4096)}.`;

@@ -1,15 +1,19 @@
+import { ZooKeeper } from "zookeeper";
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
-import type { Logger } from "../base/log/logger.ts";
+import { type Logger, SILENT_LOGGER } from "../base/log/logger.ts";
+import { openZooKeeperServices } from "../coordination/zookeeper.ts";
+import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { applicationPath } from "../election/layout.ts";
 import type { SessionSource } from "../coordination/services.ts";
 import type { RunEnd } from "../supervisor/command_state.ts";
 import {
   type Application,
   type ApplicationEnd,
+  dismissalPath,
   encodeApplication,
   endedNow,
   type Jars,
@@ -26,6 +30,8 @@ export interface FlinkRun {
   application?: Application;
   /** Called after each exit, before the restart. */
   onExit: (end: RunEnd) => void;
+  /** Returns when the daemon may start again, or when the signal aborts. */
+  beforeRestart: (signal: AbortSignal) => Promise<void>;
 }
 
 export interface FollowOptions {
@@ -43,6 +49,7 @@ type Run = (run: FlinkRun, signal: AbortSignal) => Promise<void>;
 
 const INTERVAL_MS = 1000;
 const TIMEOUT_MS = 10_000;
+const RECONNECT_MS = 3000;
 /** Flink's 1443, modulo 256. Crashes and signals give other codes. */
 const EXIT_JOB_FAILED = 163;
 
@@ -74,14 +81,31 @@ class Follower {
   }
 
   async read(signal: AbortSignal): Promise<void> {
-    const { sessions, flink: { configuration: { zookeeper: { namespace } } } } = this.#options;
-    const read = async (signal: AbortSignal) =>
-      await readApplication(await sessions.connected(signal), namespace, { signal });
-    for (;; await delay(INTERVAL_MS, { signal })) {
-      this.#record.set(
-        (await this.#persist("read whether a job is to run", read, signal))?.application,
-      );
-    }
+    for (;; await delay(INTERVAL_MS, { signal })) this.#record.set(await this.#current(signal));
+  }
+
+  /** If ZooKeeper has lost the record of a job, this writes it again as ended, so that no supervisor starts anything. */
+  #current(signal: AbortSignal): Promise<Application | undefined> {
+    const { flink: { configuration: { zookeeper } }, logger } = this.#options;
+    const { namespace } = zookeeper;
+    return this.#persist("read whether a job is to run", async (zk, signal) => {
+      const found = await readApplication(zk, namespace, { signal });
+      const known = this.#record.value;
+      if (found || known === "unknown" || known === undefined || known.end && !known.end.isLost) {
+        return found?.application;
+      }
+      if (await zk.exists(dismissalPath(namespace), { signal })) return undefined;
+      logger.error("ZooKeeper has lost the record of the application; run masterd doctor", {
+        job: known.jobId,
+      });
+      const end = known.end ??
+        { ...endedNow("ended"), isLost: true, restorePoint: known.progress?.checkpoint };
+      const lost = { ...known, arguments: undefined, end };
+      const acl = nodeAcl(zookeeper);
+      await zk.createPath(namespace, { acl, signal });
+      await zk.create(applicationPath(namespace), encodeApplication(lost), { acl, signal });
+      return lost;
+    }, signal);
   }
 
   async reportJars(signal: AbortSignal): Promise<void> {
@@ -142,9 +166,16 @@ class Follower {
       hasFailed = end.code === EXIT_JOB_FAILED;
       if (hasFailed || end.code === 0) ended.abort();
     };
+    // With the arguments in memory, a JobManager that finds no job in ZooKeeper would start it from its origin.
+    const beforeRestart = async (signal: AbortSignal): Promise<void> => {
+      if (application === undefined || signal.aborted) return;
+      const now = await this.#current(signal).catch(() => undefined);
+      if (now?.id !== application.id || now.end) await aborted(signal);
+      else if (now.arguments === undefined) ended.abort();
+    };
     using either = new AnySignal([signal, ended.signal]);
     if (application === undefined || application.arguments) {
-      await run({ application, onExit }, either.signal);
+      await run({ application, onExit, beforeRestart }, either.signal);
     }
     if (application && !signal.aborted) {
       await this.#recordEnd(application, endedNow(hasFailed ? "failed" : "ended"), signal);
@@ -157,15 +188,14 @@ class Follower {
     known: ApplicationEnd,
     signal: AbortSignal,
   ): Promise<void> {
-    const { sessions, flink } = this.#options;
+    const { flink } = this.#options;
     const { namespace } = flink.configuration.zookeeper;
     const current = this.#record.value;
     const { progress } = current !== "unknown" && current?.id === application.id
       ? current
       : application;
     const own = await describeEnd({ ...application, progress, end: known }, { flink, signal });
-    await this.#persist("record the end of the job", async (signal) => {
-      const zk = await sessions.connected(signal);
+    await this.#persist("record the end of the job", async (zk, signal) => {
       const found = await readApplication(zk, namespace, { signal });
       if (found?.application.id !== application.id) return;
       const { program = application.program, end } = found.application;
@@ -180,12 +210,25 @@ class Follower {
   /** Repeats a request until it succeeds, and logs only the first failure. */
   async #persist<T>(
     act: string,
-    request: (signal: AbortSignal) => Promise<T>,
+    request: (zk: ZooKeeper, signal: AbortSignal) => Promise<T>,
     signal: AbortSignal,
   ): Promise<T> {
+    const { sessions, flink } = this.#options;
+    const attempt = async (signal: AbortSignal): Promise<T> => {
+      const limit = { act: "Connecting", timeoutMs: RECONNECT_MS, signal };
+      const zk = await abandonAfter((signal) => sessions.connected(signal), limit).catch(() =>
+        signal.throwIfAborted()
+      );
+      if (zk) return await request(zk, signal);
+      // The supervisor's session refuses servers that have lost data, but a new JobManager would accept them.
+      await using fresh = openZooKeeperServices({ zookeeper: flink.configuration.zookeeper }, {
+        logger: SILENT_LOGGER,
+      });
+      return await request(await fresh.zookeeper!.connected(signal), signal);
+    };
     for (let isFirst = true;; isFirst = false) {
       try {
-        return await abandonAfter(request, { act: "The request", timeoutMs: TIMEOUT_MS, signal });
+        return await abandonAfter(attempt, { act: "The request", timeoutMs: TIMEOUT_MS, signal });
       } catch (error) {
         signal.throwIfAborted();
         if (isFirst) {

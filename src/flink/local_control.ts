@@ -1,4 +1,3 @@
-import { currentUser } from "../config/local_host.ts";
 import { type ProcessDetails, sendSignal } from "../hosts/daemons/process_table.ts";
 import { canonicalConfDir, type DaemonSettings, readTimeouts } from "../hosts/daemons/settings.ts";
 import { startInBackground } from "../hosts/daemons/start.ts";
@@ -9,6 +8,7 @@ import { isOwnHost } from "../hosts/units/needs.ts";
 import { startUnit, stopUnitsAndInstances } from "../hosts/units/unit.ts";
 import type { UnitNeeds } from "../hosts/units/unit_file.ts";
 import { ownProgram } from "../os/own_program.ts";
+import { currentUser } from "../os/user_name.ts";
 import { configuredDaemons, type FlinkDaemon } from "./daemon.ts";
 import { FLINK_DAEMONS, SUPERVISED_IDENT } from "./distribution.ts";
 import { type FlinkInstallation, requireJava } from "./installation.ts";

@@ -4,6 +4,7 @@ import { abandonAfter } from "../base/async/abortable.ts";
 import { fields, type JsonObject } from "../base/json_document.ts";
 import { KEYS } from "../config/keys.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
+import type { RestorePoint } from "./application.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import type { SeenCheckpoints } from "./job/progress.ts";
 import { Printable } from "../base/schema.ts";
@@ -57,6 +58,12 @@ export interface JobHealth {
 interface Failure {
   atMs: number;
   stacktrace: string;
+}
+
+export interface RestoredState {
+  path: string;
+  /** Also true for a retained checkpoint from which the job was started. */
+  isSavepoint: boolean;
 }
 
 export interface SavepointResult {
@@ -210,14 +217,25 @@ export class RestApi {
     const restored = fields(latest.restored);
     // Flink calls the origin a savepoint even if it is a retained checkpoint.
     const own = fields(latest.completed ?? (restored.is_savepoint ? undefined : restored));
-    const number = v.parse(Count, own.id);
-    const timeMs = v.parse(Count, own.trigger_timestamp) || undefined;
+    const savepoint = fields(latest.savepoint);
     return {
       originNumber: restored.is_savepoint ? v.parse(Count, restored.id) : undefined,
-      checkpoint: number > 0
-        ? { path: v.parse(Path, own.external_path), number, timeMs }
-        : undefined,
+      checkpoint: restorePointOf(own),
+      ...savepoint.checkpoint_type === "SYNC_SAVEPOINT" && { stop: restorePointOf(savepoint) },
     };
+  }
+
+  /** The state that the job has restored last, if Flink names one. */
+  async restored(jobId: string): Promise<RestoredState | undefined> {
+    const { latest } = await this.#get(`jobs/${jobId}/checkpoints`, { isOptional: true });
+    const restored = fields(fields(latest).restored);
+    const path = v.parse(Path, restored.external_path);
+    return path ? { path, isSavepoint: restored.is_savepoint === true } : undefined;
+  }
+
+  /** Asks Flink to end the job without a savepoint, which would commit its output. */
+  async cancel(jobId: string): Promise<void> {
+    await this.#request(`jobs/${jobId}?mode=cancel`, { method: "PATCH", post: {} });
   }
 
   async hasChangelog(jobId: string): Promise<boolean> {
@@ -244,21 +262,27 @@ export class RestApi {
     return job.state === "RUNNING" && await this.#hasCompleted(path);
   }
 
-  /** Undefined until there is a result. Calls with the same `triggerId` ask each leader only once. */
+  /** Undefined until Flink knows the request. Calls with the same `triggerId` ask each leader only once. */
   async stopWithSavepoint(
     jobId: string,
     request: { triggerId: string; targetDirectory: string },
-  ): Promise<SavepointResult | undefined> {
+  ): Promise<SavepointResult | "in-progress" | undefined> {
     const { status, operation } = await this.#get(`jobs/${jobId}/savepoints/${request.triggerId}`, {
       isOptional: true,
     });
     if (status === undefined) {
       await this.#request(`jobs/${jobId}/stop`, { post: { ...request, drain: false } });
+      return undefined;
     }
-    if (fields(status).id !== "COMPLETED") return undefined;
+    if (fields(status).id !== "COMPLETED") return "in-progress";
     const { location, "failure-cause": cause } = fields(operation);
     if (typeof location === "string") return { location };
-    return { failure: rootCause(String(fields(cause)["stack-trace"])) ?? "Flink names no cause" };
+    const trace = String(fields(cause)["stack-trace"]);
+    // The savepoint is complete, but a task has failed afterwards. Flink gives the job up, and only a start from this
+    // savepoint commits the remaining output.
+    const name = /StopWithSavepointStoppingException.*\/(savepoint-\w{6}-\w{12})/.exec(trace)?.[1];
+    if (name) return { location: `${request.targetDirectory.replace(/\/$/, "")}/${name}` };
+    return { failure: rootCause(trace) ?? "Flink names no cause" };
   }
 
   async #hasCompleted(path: string): Promise<boolean> {
@@ -319,20 +343,29 @@ export class RestApi {
 
   async #request(
     path: string,
-    { isOptional, post }: { isOptional?: boolean; post?: JsonObject },
+    { isOptional, post, method = post ? "POST" : "GET" }: {
+      isOptional?: boolean;
+      post?: JsonObject;
+      method?: "GET" | "POST" | "PATCH";
+    },
   ): Promise<JsonObject> {
     const tls = hasRestTls(this.#flink)
       ? this.#flink.configuration.http.restTls?.client ?? {}
       : undefined;
     const url = `${tls ? "https" : "http"}://${formatHostPort(this.#address)}/${path}`;
     const { status, body } = await abandonAfter(
-      (signal) =>
-        call(url, { method: post ? "POST" : "GET", body: post, tls, maxBytes: MAX_BYTES, signal }),
+      (signal) => call(url, { method, body: post, tls, maxBytes: MAX_BYTES, signal }),
       { act: "The request", timeoutMs: TIMEOUT_MS, signal: this.#signal },
     );
     if (status === (post ? 202 : 200) || isOptional && status === 404) return fields(body);
     throw new Error(`/${path} returns HTTP status ${status}`);
   }
+}
+
+function restorePointOf(entry: JsonObject): RestorePoint | undefined {
+  const number = v.parse(Count, entry.id);
+  const timeMs = v.parse(Count, entry.trigger_timestamp) || undefined;
+  return number > 0 ? { path: v.parse(Path, entry.external_path), number, timeMs } : undefined;
 }
 
 /** The mean time between the last incidents of a job; undefined if there are few, or it has recovered from them. */

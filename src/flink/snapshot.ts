@@ -59,7 +59,7 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   /** Why the checkpoints and exceptions of a job are not known. */
   healthFailure?: string;
   /** Absent in a session cluster. The arguments are left out, because they may contain secrets. */
-  application?: Pick<Application, "jobId" | "end"> & {
+  application?: Pick<Application, "jobId" | "end" | "mismatch" | "origin"> & {
     /** Also true if no supervisor has lived to record the `end`. */
     hasEnded?: boolean;
     jars?: Jars;
@@ -385,6 +385,8 @@ async function readElection(
       hasEnded: hasEnded(record.application),
       jars: record.application.program?.jars,
       upgrade: record.application.upgrade?.step,
+      ...record.application.mismatch &&
+        { mismatch: record.application.mismatch, origin: record.application.origin },
     };
   return {
     failedJobs,

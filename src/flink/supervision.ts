@@ -1,4 +1,5 @@
 import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
+import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import type { Logger } from "../base/log/logger.ts";
@@ -218,7 +219,7 @@ class FlinkProcess implements AsyncDisposable {
     });
   }
 
-  async run({ application, onExit }: FlinkRun, signal: AbortSignal): Promise<void> {
+  async run({ application, onExit, beforeRestart }: FlinkRun, signal: AbortSignal): Promise<void> {
     this.#application = application;
     const { logger } = this.#options;
     const { environment } = this.#launch;
@@ -239,6 +240,7 @@ class FlinkProcess implements AsyncDisposable {
     const restart = (signal: AbortSignal) =>
       runWithRestarts(this.#supervisor, context, {
         restart: () => RESTART,
+        pause: (ms, signal) => sleep(ms, signal).then(() => beforeRestart(signal)),
         onState: (state) => {
           this.#stateChanged(state, signal);
           if (state.kind === "waiting") onExit(state.lastEnd);

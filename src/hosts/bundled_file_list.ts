@@ -73,6 +73,13 @@ import EXAMPLES_ANSIBLE_README_MD from "../../examples/ansible/README.md" with {
 import EXAMPLES_ANSIBLE_APPLY_YML from "../../examples/ansible/apply.yml" with { type: "text" };
 import EXAMPLES_ANSIBLE_INVENTORY from "../../examples/ansible/inventory" with { type: "text" };
 import EXAMPLES_ANSIBLE_MASTERD_YML from "../../examples/ansible/masterd.yml" with { type: "text" };
+import EXAMPLES_FLINK_README_MD from "../../examples/flink/README.md" with { type: "text" };
+import EXAMPLES_FLINK_FLINK_RESUME_SERVICE from "../../examples/flink/flink-resume.service" with { type: "text" };
+import EXAMPLES_FLINK_FLINK_RESUME_TIMER from "../../examples/flink/flink-resume.timer" with { type: "text" };
+import EXAMPLES_FLINK_FLINK_SAVEPOINT_SERVICE from "../../examples/flink/flink-savepoint.service" with { type: "text" };
+import EXAMPLES_FLINK_FLINK_SAVEPOINT_TIMER from "../../examples/flink/flink-savepoint.timer" with { type: "text" };
+import EXAMPLES_FLINK_RESUME_SH from "../../examples/flink/resume.sh" with { type: "text" };
+import EXAMPLES_FLINK_SAVEPOINT_SH from "../../examples/flink/savepoint.sh" with { type: "text" };
 import EXAMPLES_FLOATING_IP_README_MD from "../../examples/floating-ip/README.md" with { type: "text" };
 import EXAMPLES_HAPROXY_README_MD from "../../examples/haproxy/README.md" with { type: "text" };
 import EXAMPLES_HAPROXY_PROXY_CFG from "../../examples/haproxy/proxy.cfg" with { type: "text" };
@@ -180,6 +187,13 @@ export const BUNDLED_FILES: BundledFiles = {
   "examples/ansible/apply.yml": EXAMPLES_ANSIBLE_APPLY_YML,
   "examples/ansible/inventory": EXAMPLES_ANSIBLE_INVENTORY,
   "examples/ansible/masterd.yml": EXAMPLES_ANSIBLE_MASTERD_YML,
+  "examples/flink/README.md": EXAMPLES_FLINK_README_MD,
+  "examples/flink/flink-resume.service": EXAMPLES_FLINK_FLINK_RESUME_SERVICE,
+  "examples/flink/flink-resume.timer": EXAMPLES_FLINK_FLINK_RESUME_TIMER,
+  "examples/flink/flink-savepoint.service": EXAMPLES_FLINK_FLINK_SAVEPOINT_SERVICE,
+  "examples/flink/flink-savepoint.timer": EXAMPLES_FLINK_FLINK_SAVEPOINT_TIMER,
+  "examples/flink/resume.sh": EXAMPLES_FLINK_RESUME_SH,
+  "examples/flink/savepoint.sh": EXAMPLES_FLINK_SAVEPOINT_SH,
   "examples/floating-ip/README.md": EXAMPLES_FLOATING_IP_README_MD,
   "examples/haproxy/README.md": EXAMPLES_HAPROXY_README_MD,
   "examples/haproxy/proxy.cfg": EXAMPLES_HAPROXY_PROXY_CFG,

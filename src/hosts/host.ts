@@ -3,7 +3,8 @@ import type { Configuration } from "../config/configuration.ts";
 import { normalHost } from "../net/locality.ts";
 import type { Login } from "../config/values/login.ts";
 import { loadSshHosts, type SshHost } from "../config/logins.ts";
-import { currentUser, localHostTest, resolveLocalNames } from "../config/local_host.ts";
+import { localHostTest, resolveLocalNames } from "../config/local_host.ts";
+import { currentUser } from "../os/user_name.ts";
 
 /** A host of the cluster, and how to log in to it. */
 export interface Host extends Login {

@@ -109,7 +109,7 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     assert.doesNotMatch(read("notified"), /"severity":"(warning|critical)"|has ended/);
   });
   await test.step("an upgrade that leaves the job stopped is critical", async () => {
-    await flink.write("slow-savepoint");
+    await flink.write("silent-savepoint");
     await flink.masterd("job upgrade --timeout 3", 75);
     await notified(/"severity":"critical".*service is down/);
     assert.match(await flink.masterd("doctor", 1), /^The service is down.*\ncritical: /);

@@ -43,7 +43,7 @@ export async function buildEndingJob(
   return `${directory}.jar`;
 }
 
-async function compile(source: string, directory: string): Promise<void> {
+export async function compile(source: string, directory: string): Promise<void> {
   const paths = ["-cp", `${required("MASTERD_FLINK_HOME")}/lib/*`, "-d", directory];
   await success(["javac", "-J-XX:TieredStopAtLevel=1", "-proc:none", ...paths, source]);
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { userInfo } from "node:os";
 import { createLogger } from "../../src/base/log/logger.ts";
 import { HadoopConfiguration } from "../../src/state/storage/hdfs/hadoop_configuration.ts";
 import { DataNodes } from "../../src/state/storage/hdfs/data_nodes.ts";
@@ -8,6 +9,8 @@ import { findNameNodes } from "../../src/state/storage/hdfs/name_node_addresses.
 import { NameNodes } from "../../src/state/storage/hdfs/name_nodes.ts";
 import { WebHdfs } from "../../src/state/storage/hdfs/webhdfs.ts";
 import type { HdfsOptions, StorageLocation } from "../../src/state/storage/options.ts";
+import { LocalCluster } from "../support/daemons/local_cluster.ts";
+import { PUBLISHED } from "../support/daemons/masterd_home.ts";
 import { until } from "../support/until.ts";
 import { failureOf, pieces, whole } from "../support/hdfs_directory.ts";
 import { digestOf, pieces as words, textOf } from "../support/contents.ts";
@@ -221,3 +224,54 @@ fact(
     assert.deepEqual(await Array.fromAsync(storage.list("state-left", { signal })), []);
   },
 );
+
+fact("the five keys of Flink's example work as the user who runs masterd", async () => {
+  await cluster.order("mkdir /flink/recovery");
+  await cluster.order(`chown /flink ${userInfo().username}`);
+  await cluster.order(`chown /flink/recovery ${userInfo().username}`);
+  await using masters = await LocalCluster.create({ server: { kind: "embedded" } });
+  await Deno.writeTextFile(
+    masters.path("conf/flink-conf.yaml"),
+    `high-availability: zookeeper
+high-availability.zookeeper.quorum: ${masters.server.address}
+high-availability.zookeeper.path.root: /flink
+high-availability.cluster-id: /cluster_one
+high-availability.storageDir: hdfs:///flink/recovery
+`,
+  );
+  const start = (line: string) =>
+    masters.home.startBy(
+      ["env", "-u", "HADOOP_USER_NAME", `HADOOP_CONF_DIR=${cluster.confDir}`],
+      ...line.split(" "),
+    );
+  const master = (index: number) =>
+    start(`jobmanager --host localhost --webui-port ${masters.ports[index]}`);
+  const leader = master(0);
+  await leader.waitForLine(PUBLISHED);
+  const standby = master(1);
+  await Deno.writeTextFile(masters.path("value"), "kept\n");
+  const put = await start("state put entry value").output();
+  assert.equal(put.code, 0, put.errors.join("\n"));
+  await leader.kill();
+  await standby.waitForLine(PUBLISHED);
+  assert.deepEqual((await start("state get entry").output()).out, ["kept"]);
+});
+
+fact("the error about state of the guest user names the key that opens it", async () => {
+  await cluster.order("mkdir /flink/recovery/state-guest");
+  for (const path of ["/flink", "/flink/recovery", "/flink/recovery/state-guest"]) {
+    await cluster.order(`chown ${path} dr.who`);
+  }
+  const name = newName("state-guest");
+  await using guest = await open({ user: "dr.who" });
+  await guest.write(name, words("old"), { signal });
+  await using own = await open({ user: undefined });
+  for (
+    const act of [
+      () => textOf(own.read(name, { signal })),
+      () => own.write(newName("state-guest"), words("new"), { signal }),
+    ]
+  ) {
+    assert.match((await failureOf(act(), "denied")).message, /masterd.storage.hdfs.user: dr.who/);
+  }
+});

@@ -13,8 +13,8 @@ import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { electionLayout } from "../../election/layout.ts";
 import { createLogger, type Logger } from "../../base/log/logger.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
-import { currentUser, localUser } from "../../config/local_host.ts";
 import { watchUntil } from "../../election/watch_loop.ts";
+import { currentUser, localUser } from "../../os/user_name.ts";
 
 /** Who acts: the name of a token and an IP address, or a user and a host. */
 export type Actor = {

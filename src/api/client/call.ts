@@ -23,7 +23,7 @@ export function rpcOrigin(
 }
 
 export interface CallOptions extends Transport {
-  method: "GET" | "POST" | "PUT" | "DELETE";
+  method: "GET" | "POST" | "PUT" | "PATCH" | "DELETE";
   /** Sent as JSON. */
   body?: unknown;
   /** Authenticates the caller. */

@@ -57,7 +57,7 @@ export async function job(context: CommandContext): Promise<number> {
     }).finally(() => {
       if (signal.aborted) {
         output.printError(
-          "masterd: interrupted, and the job may be stopped. To continue, repeat the command",
+          `masterd: interrupted. The job may be stopped, or may still stop. To continue, repeat the command: masterd job ${verb}`,
         );
       }
     });

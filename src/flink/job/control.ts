@@ -1,5 +1,6 @@
-import { poll } from "../../base/async/delay.ts";
-import { counted } from "../../base/text/phrases.ts";
+import { delay } from "../../base/async/delay.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { counted, duration } from "../../base/text/phrases.ts";
 import { failureText } from "../../diagnosis/text.ts";
 import type { Output } from "../../hosts/host_calls.ts";
 import type { Application } from "../application.ts";
@@ -10,10 +11,12 @@ import {
   type FlinkJob,
   hasWaitingTasks,
   isActive,
+  lacksTasks,
   MANY_FAILURES,
   type SavepointResult,
 } from "../rest_api.ts";
 import type { FlinkCollector, FlinkSnapshot } from "../snapshot.ts";
+import { isMismatch } from "./origin.ts";
 import { stateDirectories } from "./traces.ts";
 
 interface Options {
@@ -27,6 +30,17 @@ interface Options {
 
 const INTERVAL_MS = 1000;
 const CLEAN_UP_MS = 20_000;
+const REPORT_INTERVAL_MS = 30_000;
+/** Flink reports the failure of a stop before it restarts the job or gives it up. */
+const RUNNING_LOOKS = 3;
+const CACHED_LOOKS = 3;
+
+/** Empty if the job runs. */
+export interface StartResult {
+  failure?: string;
+  /** The state that Flink has restored instead of the origin. */
+  mismatch?: string;
+}
 
 /** Stops and starts the job of an application. A method throws if it cannot find out what has happened. */
 export class JobControl {
@@ -74,20 +88,52 @@ export class JobControl {
     });
   }
 
-  /** The result is empty if the job has ended without an answer. After a failure, the job continues. */
+  /**
+   * The result is empty if the job has ended without a savepoint or an answer. After a failure, the job runs. A request
+   * cannot be withdrawn, so the timeout does not count while Flink works on it.
+   */
   stopWithSavepoint(application: Application, triggerId: string): Promise<SavepointResult> {
-    const { cluster } = this.#options;
+    const { cluster, output } = this.#options;
     const targetDirectory = stateDirectories(application, cluster.flink).savepoints;
-    return this.#until("The savepoint is not complete", async (now) => {
+    const startMs = monotonicNow();
+    let reports = 0;
+    let failed: { result: SavepointResult; looks: number } | undefined;
+    return this.#until("The job has neither stopped nor continued", async (now, extend) => {
       if (now.application?.end) return {};
+      if (failed) {
+        const job = jobOf(application, now);
+        failed.looks = job?.state === "RUNNING" && !lacksTasks(job) ? failed.looks + 1 : 0;
+        return failed.looks >= RUNNING_LOOKS ? failed.result : undefined;
+      }
       const leader = leaderOf(now);
-      if (leader === undefined) return undefined;
-      const api = cluster.restApi(leader);
-      const result = await api.stopWithSavepoint(application.jobId, { triggerId, targetDirectory });
-      if (result?.failure === undefined) return result;
-      const job = jobOf(application, { jobs: await api.jobs() });
-      return job?.state === "RUNNING" || job?.state === "RESTARTING" ? result : undefined;
+      const result = leader &&
+        await cluster.restApi(leader).stopWithSavepoint(application.jobId, {
+          triggerId,
+          targetDirectory,
+        });
+      if (result === "in-progress") {
+        extend();
+        const elapsedMs = monotonicNow() - startMs;
+        if (elapsedMs < (reports + 1) * REPORT_INTERVAL_MS) return undefined;
+        reports++;
+        output.print(`Flink is still working on the savepoint after ${duration(elapsedMs)}.`);
+      } else if (result?.failure) failed = { result, looks: 0 };
+      else return result;
     });
+  }
+
+  /** Ends the job without a savepoint, and stops the daemons. */
+  async cancel(application: Application): Promise<void> {
+    const { cluster } = this.#options;
+    if (await this.isRunning()) {
+      await this.#until("The job is not cancelled", async (now) => {
+        const job = jobOf(application, now);
+        if (now.application?.end || job && !isActive(job)) return true;
+        if (job) await cluster.restApi(leaderOf(now)!).cancel(job.id);
+      });
+      await this.cleanedUp();
+    }
+    await this.stopDaemons();
   }
 
   /** Gives Flink time to delete the files of a job that has ended. */
@@ -124,14 +170,24 @@ export class JobControl {
   firstCheckpoint(
     application: Application,
     { givesUp = false } = {},
-  ): Promise<{ failure?: string }> {
+  ): Promise<StartResult> {
     const { cluster, timeoutMs } = this.#options;
-    const look = async (now: FlinkSnapshot): Promise<{ failure?: string } | undefined> => {
+    let silentLooks = 0;
+    const look = async (now: FlinkSnapshot): Promise<StartResult | undefined> => {
       if (now.application?.end?.outcome === "finished") return {};
       const job = jobOf(application, now);
       const failure = startFailure(now, job);
+      if (job === undefined) return failure ? { failure } : undefined;
+      const api = cluster.restApi(leaderOf(now)!);
+      // First, because a checkpoint would commit output of the wrong state.
+      const restored = await api.restored(job.id).catch((error) =>
+        failure ? undefined : Promise.reject(error)
+      );
+      if (restored && isMismatch(application, restored)) return { mismatch: restored.path };
       if (failure) return { failure };
-      return job && await cluster.restApi(leaderOf(now)!).ensureCheckpoint(job) ? {} : undefined;
+      // Flink caches its answer, which may be from before the restore.
+      if (!restored && job.state === "RUNNING" && ++silentLooks <= CACHED_LOOKS) return undefined;
+      return await api.ensureCheckpoint(job) ? {} : undefined;
     };
     return this.#until("The job has no checkpoint", look, (now) => {
       const job = jobOf(application, now);
@@ -148,22 +204,25 @@ export class JobControl {
 
   async #until<T>(
     pending: string,
-    look: (now: FlinkSnapshot) => Promise<T | undefined>,
+    look: (now: FlinkSnapshot, extend: () => void) => Promise<T | undefined>,
     atTimeout?: (last: FlinkSnapshot) => T | undefined,
   ): Promise<T> {
     const { cluster, timeoutMs, output, signal } = this.#options;
     let obstacle: string | undefined;
-    let last: FlinkSnapshot | undefined;
-    const attempt = async () => {
-      const now = last = await cluster.collect();
+    let sinceMs = monotonicNow();
+    for (let isLate = false; !isLate;) {
+      const now = await cluster.collect();
       obstacle = diagnoseFlink(now).obstacles[0]?.sentence;
       output.progress(`waiting: ${obstacle ?? pending}`);
       // The leader can change at any time.
-      return await look(now).catch((error) => void (obstacle = failureText(error)));
-    };
-    const result = await poll(attempt, Boolean, { timeoutMs, intervalMs: INTERVAL_MS, signal }) ??
-      atTimeout?.(last!);
-    if (result) return result;
+      const seen = await look(now, () => sinceMs = monotonicNow()).catch((error) =>
+        void (obstacle = failureText(error))
+      );
+      isLate = monotonicNow() - sinceMs >= timeoutMs;
+      const result = seen ?? (isLate ? atTimeout?.(now) : undefined);
+      if (result) return result;
+      if (!isLate) await delay(INTERVAL_MS, { signal });
+    }
     throw incomplete(`${pending} after ${timeoutMs / 1000} s${obstacle ? `: ${obstacle}` : ""}`);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * Decides which state of a job is its last one. A resume and the rollback of an upgrade both depend on that, because a
- * start from an earlier state repeats output that is already committed.
+ * start from an earlier state repeats output that is already committed. As in Flink's own recovery, the savepoint of a
+ * running job does not count: it commits nothing, and a restart may have aborted the transactions that it refers to.
  *
  * Most evidence only shows that the job got at least so far: the recorded progress lags, and any log can be missing.
  * Three things show that it got no further:
@@ -14,7 +15,7 @@ import type { Application, RestorePoint } from "../application.ts";
 import type { Traces } from "./traces.ts";
 
 export type LastState =
-  /** The job has certainly completed no checkpoint or savepoint. */
+  /** The job has certainly completed no checkpoint, and was not stopped with a savepoint. */
   | { kind: "origin" }
   | { kind: "found"; point: RestorePoint }
   /** The job has finished or was stopped, and no savepoint of a stop was found. */
@@ -30,8 +31,14 @@ export interface Evidence extends Traces {
 /** The result holds only as long as the job does not run. */
 export function lastStateOf(application: Application, evidence: Evidence): LastState {
   const { end, progress } = application;
-  const { stored, logged, savepointNumber = 0, stopNumber = 0, hasFinished, directory } = evidence;
-  const recorded = end?.restorePoint;
+  const { logged, savepointNumber, hasFinished, directory } = evidence;
+  const stopNumber = Math.max(evidence.stopNumber ?? 0, progress?.stop?.number ?? 0);
+  // Releases up to 0.3.0 have recorded the savepoint of a running job, too.
+  const counts = (point: RestorePoint): boolean =>
+    isCheckpoint(point) || point.number === stopNumber || point.number > (savepointNumber ?? -1) ||
+    point.path === application.origin;
+  const stored = [...evidence.stored, progress?.stop ?? []].flat().filter(counts);
+  const recorded = end?.restorePoint && counts(end.restorePoint) ? end.restorePoint : undefined;
   const known = [...stored, recorded ?? [], progress?.checkpoint ?? []].flat();
   const completed = Math.max(
     highest(logged),
@@ -45,7 +52,7 @@ export function lastStateOf(application: Application, evidence: Evidence): LastS
   const isStopped = hasFinished || stopNumber > (final ?? completed);
   const point = isStopped
     ? stored.find(({ number }) => number === stopNumber && number === reached)
-    : lastOfUnfinished(application, evidence, { final, reached });
+    : lastOfUnfinished(application, { ...evidence, stored }, { final, reached });
   if (point) return found(point);
   const isRecordValid = !hasFinished || end?.outcome === "finished";
   if (recorded?.isFinal && isRecordValid && recorded.number >= reached) {
@@ -53,10 +60,12 @@ export function lastStateOf(application: Application, evidence: Evidence): LastS
   }
 
   if (isStopped) return { kind: "finished" };
-  const hasCheckpoint = Math.max(reached, savepointNumber, highest(known)) > 0;
+  const hasCheckpoint = Math.max(reached, highest(known)) > 0;
   if (final === 0 && !hasCheckpoint) return { kind: "origin" };
-  const seen = [...known, checkpointOf(completed, application, evidence) ?? []].flat()
-    .sort((one, other) => other.number - one.number)[0];
+  const seen =
+    [...known, checkpointOf(completed, application, evidence) ?? []].flat().filter((one) =>
+      isCheckpoint(one) && !(end?.isLost && isUnconfirmed(one, { stored, reached }))
+    ).sort((one, other) => other.number - one.number)[0];
   return { kind: "unknown", hasCheckpoint, seen, directory };
 }
 
@@ -87,22 +96,29 @@ function hasNeverRun(
   return !progress.wasSubmitted && hasFailedWithoutJob === true;
 }
 
-/** The last checkpoint, or a savepoint that has followed it. */
+/** The last checkpoint of a job that is not known to have been stopped. */
 function lastOfUnfinished(
   application: Application,
   evidence: Evidence,
   { final, reached }: { final?: number; reached: number },
 ): RestorePoint | undefined {
-  const { stored, savepointNumber } = evidence;
-  if (final !== undefined) {
-    return stored.find(({ number }) => number === savepointNumber && number > final) ??
-      checkpointOf(final, application, evidence);
-  }
+  const { stored } = evidence;
+  if (final !== undefined) return checkpointOf(final, application, evidence);
   // With an ID that the operator has chosen, the directory can have the files of an earlier start.
   if (application.jobId !== application.id) return undefined;
-  // A savepoint alone proves nothing: Flink may have deleted all checkpoints that have followed it.
-  if (!stored.some((one) => isCheckpoint(one) && one.number >= reached)) return undefined;
-  return stored.find(({ number }) => number === highest(stored));
+  const last = stored.find(({ number }) => number === highest(stored));
+  // A savepoint that no log explains may be that of a stop.
+  if (last === undefined || !isCheckpoint(last) || last.number < reached) return undefined;
+  return application.end?.isLost && isUnconfirmed(last, { stored, reached }) ? undefined : last;
+}
+
+/** Flink writes a checkpoint, adds it to ZooKeeper, and only then commits it and deletes the previous one. */
+function isUnconfirmed(
+  point: RestorePoint,
+  { stored, reached }: { stored: readonly RestorePoint[]; reached: number },
+): boolean {
+  return point.number > reached &&
+    stored.some((one) => isCheckpoint(one) && one.number >= reached && one.number < point.number);
 }
 
 /** The checkpoint with this number, if it can still exist. */

@@ -40,6 +40,9 @@ export async function describeEnd(
   const { exception, hasFinished } = traces;
   const state = lastStateOf(ended, traces);
   const restorePoint = state.kind === "found" ? state.point : undefined;
+  if (end.isLost) {
+    return { ...end, restorePoint: state.kind === "unknown" ? state.seen : restorePoint };
+  }
   if (hasFinished && outcome !== "failed") {
     return { ...end, outcome: "finished", restorePoint };
   }

@@ -2,12 +2,15 @@
  * Chooses the savepoint or checkpoint from which the next job of an application starts, or refuses with advice.
  * @module
  */
+import { normalize } from "node:path";
+import { unescape } from "node:querystring";
 import { duration } from "../../base/text/phrases.ts";
 import { shortText } from "../../base/text/printable.ts";
 import type { Output } from "../../hosts/host_calls.ts";
 import { type Application, type RestorePoint, runsJob } from "../application.ts";
 import { refusal } from "../errors.ts";
 import type { FlinkInstallation } from "../installation.ts";
+import type { RestoredState } from "../rest_api.ts";
 import type { ApplicationHosts } from "./hosts.ts";
 import { type LastState, lastStateOf } from "./last_state.ts";
 import type { ApplicationStore } from "./store.ts";
@@ -65,6 +68,10 @@ async function namedState(
   access: StateAccess,
 ): Promise<Origin> {
   const { end, progress, origin, originMs, skippedState } = application;
+  // The checkpoints of such a job descend from the wrong state, so no message may recommend them.
+  if (application.mismatch) {
+    return { path, timeMs: isSameState(path, origin) ? originMs : undefined };
+  }
   const recorded = end?.restorePoint ?? progress?.checkpoint;
   const unknown = { kind: "unknown", hasCheckpoint: Boolean(recorded?.number) } as const;
   const pending = pendingSavepoint(application);
@@ -93,6 +100,13 @@ async function namedState(
 async function lastState(application: Application, access: StateAccess): Promise<Origin> {
   const { origin, originMs, jobId, skippedState } = application;
   const pending = pendingSavepoint(application);
+  if (application.mismatch && !pending) {
+    throw refusal(
+      `The last job was cancelled, because ${
+        describeMismatch(application)
+      }. Choose a state with --from`,
+    );
+  }
   const ofSkipped =
     `The job was not seen to read ${
       shown(pending?.path ?? origin)
@@ -142,11 +156,37 @@ function hasOwnState(state: LastState): boolean {
   return state.kind === "unknown" ? state.hasCheckpoint : state.kind !== "origin";
 }
 
-/** Flink and operators write the same path with and without `file:`, further slashes and `_metadata`. */
+/** Flink and operators write the same path with and without scheme, server, further slashes and `_metadata`. */
 export function isSameState(one: string, other: string | undefined): boolean {
-  const plain = (path: string): string =>
-    path.replace(/^file:/, "").replace(/\/+/g, "/").replace(/\/(_metadata)?$/, "");
-  return other !== undefined && plain(one) === plain(other);
+  if (other === undefined) return false;
+  const parts = partsOf(other);
+  return partsOf(one).every((part, index) => !part || !parts[index] || part === parts[index]);
+}
+
+/** Scheme, server, port and path. Flink takes those that are absent from its default file system. */
+function partsOf(url: string): (string | undefined)[] {
+  const [, scheme, server, port, path] =
+    /^(?:([a-z][\w+.-]*):(?:\/\/([^/]*?)(?::(\d+))?(?=\/))?)?(.*)$/is.exec(url)!;
+  const plain = normalize(`/${unescape(path!)}`).replace(/(?<=.)\/(_metadata)?$/, "");
+  return [scheme?.toLowerCase().replace(/^s3[anp]$/, "s3"), server, port, plain];
+}
+
+/** Whether Flink has restored neither the origin nor a checkpoint of this job. */
+export function isMismatch(
+  { origin, jobId }: Application,
+  { path, isSavepoint }: RestoredState,
+): boolean {
+  if (origin === undefined || isSameState(path, origin) || path.includes(jobId)) return false;
+  // Flink can be configured to leave the ID of the job out of the paths of its checkpoints.
+  return isSavepoint || /\/[0-9a-f]{32}\/chk-\d+/.test(path);
+}
+
+export function describeMismatch(
+  { mismatch, origin }: Pick<Application, "mismatch" | "origin">,
+): string {
+  return `Flink has restored ${shown(mismatch)} instead of ${
+    shown(origin)
+  }; the job must not set execution.state-recovery.path or execution.savepoint.path itself`;
 }
 
 export function ageOf(timeMs: number | undefined): string {

@@ -10,7 +10,7 @@ import { encodeApplication, hasEnded, type Progress, readApplication } from "../
 import { pointersPath } from "./stored_jobs.ts";
 
 /** What the leader says about the checkpoints of a job. */
-export type SeenCheckpoints = Pick<Progress, "checkpoint" | "originNumber">;
+export type SeenCheckpoints = Pick<Progress, "checkpoint" | "originNumber" | "stop">;
 
 interface Options {
   namespace: string;
@@ -37,6 +37,7 @@ export async function recordProgress(
     wasSubmitted,
     originNumber: known?.originNumber ?? seen?.originNumber,
     checkpoint: (isNewer ? seen : known)?.checkpoint,
+    stop: seen?.stop ?? known?.stop,
   };
   if (JSON.stringify(progress) === JSON.stringify(known)) return progress;
   const data = encodeApplication({ ...application, progress });

@@ -15,6 +15,7 @@ import { OperationError } from "../../hosts/errors.ts";
 import {
   type Application,
   argumentsPath,
+  dismissalPath,
   encodeApplication,
   readApplication,
 } from "../application.ts";
@@ -91,12 +92,14 @@ export class ApplicationStore {
       if (found?.application.id === next?.id) return;
       if (found?.application.id !== previous?.id) throw new OperationError(REPLACED);
       const version = found?.stat.version;
-      const steps: TransactionStep[] = await zk.exists(inner, { signal })
-        ? [{ kind: "delete", path: inner }]
-        : [];
+      const dismissal = dismissalPath(this.#namespace);
+      const steps: TransactionStep[] = [];
+      for (const path of [inner, dismissal]) {
+        if (await zk.exists(path, { signal })) steps.push({ kind: "delete", path });
+      }
+      await zk.createPath(this.#namespace, { acl, signal });
       if (next) {
         const data = encodeApplication({ ...next, settings: fixedSettings(next, this.#flink) });
-        await zk.createPath(this.#namespace, { acl, signal });
         steps.push(
           found ? { kind: "setData", path, data, version } : { kind: "create", path, data, acl },
           {
@@ -106,7 +109,14 @@ export class ApplicationStore {
             acl,
           },
         );
-      } else steps.push({ kind: "delete", path, version });
+      } else {
+        steps.push({ kind: "delete", path, version }, {
+          kind: "create",
+          path: dismissal,
+          data: new Uint8Array(),
+          acl,
+        });
+      }
       await zk.multi(steps, { signal });
     });
   }

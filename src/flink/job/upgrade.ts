@@ -20,12 +20,13 @@ import {
   type Upgrade,
 } from "../application.ts";
 import { incomplete, refusal } from "../errors.ts";
-import type { JobControl } from "./control.ts";
+import type { JobControl, StartResult } from "./control.ts";
 import { fixedSettings, formerSettings } from "./fixed_settings.ts";
 import type { JarFile } from "./hosts.ts";
 import {
   ageOf,
   chooseOrigin,
+  describeMismatch,
   examine,
   isSameState,
   type Origin,
@@ -86,6 +87,13 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   const { store, hosts, control, output } = access;
   const application = (await store.read())!;
   const { upgrade } = application;
+  if (
+    application.isResuming && !upgrade && !hasEnded(application) &&
+    (!from || isSameState(from, application.origin)) && await control.isRunning()
+  ) {
+    output.print(`An earlier command has started job ${application.jobId}.`);
+    return await finishResume(application, access);
+  }
   // One that was stopped before its first checkpoint may be unable to start.
   const continues = !hasEnded(application) &&
     (await control.isRunning() ||
@@ -127,11 +135,24 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   );
   if (program === upgrade?.from) next = withFormerSettings(next, upgrade, access);
   await store.forgetJob(application);
-  await store.replace(application, { ...next, originMs: timeMs, skippedState });
+  await store.replace(application, { ...next, originMs: timeMs, skippedState, isResuming: true });
   output.print(
     `Resuming the application from ${shown(path)}, as job ${next.jobId}. ${ageOf(timeMs)}.`,
   );
-  const { failure } = await run(next, access);
+  await finishResume(next, access);
+}
+
+async function finishResume(application: Application, access: JobAccess): Promise<void> {
+  const { store, output } = access;
+  const { failure, mismatch } = await run(application, access);
+  await store.update(application, { isResuming: undefined });
+  if (mismatch) {
+    throw incomplete(
+      `The resumed job was cancelled, because ${failure}. Correct it with masterd job upgrade --jar FILE --from ${
+        shown(application.origin)
+      }`,
+    );
+  }
   if (failure) {
     const advice = hasEnded(await store.read())
       ? ""
@@ -212,6 +233,11 @@ async function stopOldJob(application: Upgrading, options: Options): Promise<Err
       await store.update(application, { upgrade: undefined });
       return new OperationError(`The savepoint has failed, and the old job continues: ${failure}`);
     }
+    if (!location) {
+      output.print(
+        "The job has ended without an answer, so the upgrade continues from its last state.",
+      );
+    }
     // Flink exits once it has given this answer.
     upgrade = { ...upgrade, savepoint: location, savepointMs: Date.now() };
     await store.update(application, { upgrade });
@@ -276,7 +302,7 @@ async function startNewJob(application: Upgrading, options: Options): Promise<Er
   const { store, hosts, control, output } = options;
   const { upgrade, jobId } = application;
   output.print(startMessage(`the new job ${jobId}`, application));
-  const { failure } = await run(application, options, { givesUp: true });
+  const { failure, mismatch } = await run(application, options, { givesUp: true });
   if (failure === undefined) {
     await hosts.keepCopies(upgrade.to, upgrade.from);
     await store.update(application, { upgrade: undefined });
@@ -290,13 +316,21 @@ async function startNewJob(application: Upgrading, options: Options): Promise<Er
     state = await examine(application, options);
     if (state.kind !== "origin" && !hasEnded(await store.read())) await control.startDaemons();
   }
-  const cause = state.exception ?? failure;
+  const cause = mismatch ? failure : state.exception ?? failure;
   if (state.kind === "origin") {
     const end = { ...endedNow("failed"), exception: cause };
     return await store.update(application, {
       end,
       upgrade: { ...upgrade, step: "reverting", cause },
     });
+  }
+  if (mismatch) {
+    return incomplete(
+      `The new job was cancelled, because ${cause}. It may have committed output, so choose the state yourself. ` +
+        `To go back to the previous version, run masterd job resume --from ${
+          shown(upgrade.savepoint)
+        }`,
+    );
   }
   if (state.kind === "unknown" && !state.hasCheckpoint) {
     return incomplete(
@@ -334,14 +368,23 @@ function startMessage(job: string, { upgrade, end, progress }: Upgrading): strin
 
 async function run(
   application: Application,
-  { hosts, control }: JobAccess,
+  { store, hosts, control }: JobAccess,
   waiting?: { givesUp: boolean },
-): Promise<{ failure?: string }> {
-  if (application.end === undefined) {
-    await hosts.requireJars(application.program, "Put them back from masterd-jars");
-    await control.startDaemons();
+): Promise<StartResult> {
+  let { mismatch } = application;
+  if (mismatch === undefined) {
+    if (application.end === undefined) {
+      await hosts.requireJars(application.program, "Put them back from masterd-jars");
+      await control.startDaemons();
+    }
+    const result = await control.firstCheckpoint(application, waiting);
+    if (result.mismatch === undefined) return result;
+    mismatch = result.mismatch;
+    await store.update(application, { mismatch });
   }
-  return await control.firstCheckpoint(application, waiting);
+  await control.cancel(application);
+  if (!(await store.read())!.end) await store.update(application, { end: endedNow("cancelled") });
+  return { mismatch, failure: describeMismatch({ ...application, mismatch }) };
 }
 
 function asSavepoint({ path, timeMs }: Origin): Pick<Upgrade, "savepoint" | "savepointMs"> {

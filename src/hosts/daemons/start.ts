@@ -1,8 +1,8 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
 import { EXIT_FAILED } from "../../base/exit_codes.ts";
-import { currentUser } from "../../config/local_host.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import { currentUser } from "../../os/user_name.ts";
 import { OperationError } from "../errors.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { findDaemons, requireVerified } from "./discovery.ts";

@@ -1,8 +1,8 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { listed } from "../../base/text/phrases.ts";
-import { currentUser } from "../../config/local_host.ts";
 import { ifExists } from "../../os/files.ts";
+import { currentUser } from "../../os/user_name.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { findProcesses } from "../daemons/process_table.ts";

@@ -35,6 +35,11 @@ const WITH_SETTINGS =
 const WITH_SKIPPED =
   `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","origin":"s3://b/typo","skippedState":"s3://b/chk-7"}`;
 
+/** With the fields that 0.4.0 adds. Never change this. */
+const VERIFIED =
+  `{"format":1,"id":"${ID}","jobId":"${JOB_ID}","origin":"/a","mismatch":"/b","isResuming":true,
+"progress":{"wasSubmitted":true,"stop":{"path":"/c","number":8}},"end":{"outcome":"ended","time":"2026-01-02T03:04:08Z","isLost":true}}`;
+
 Deno.test("stored records of a running and an ended application are read completely", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using zk = await open(server.address);
@@ -44,6 +49,7 @@ Deno.test("stored records of a running and an ended application are read complet
       "/three.masterd-application": UPGRADING,
       "/progress.masterd-application": WITH_PROGRESS,
       "/skipped.masterd-application": WITH_SKIPPED,
+      "/verified.masterd-application": VERIFIED,
     })
   ) {
     await zk.create(path, new TextEncoder().encode(text));
@@ -53,6 +59,7 @@ Deno.test("stored records of a running and an ended application are read complet
   assert.deepEqual(await read("/three"), { ...JSON.parse(UPGRADING), arguments: undefined });
   assert.deepEqual(await read("/progress"), { ...JSON.parse(WITH_PROGRESS), arguments: undefined });
   assert.deepEqual(await read("/skipped"), { ...JSON.parse(WITH_SKIPPED), arguments: undefined });
+  assert.deepEqual(await read("/verified"), { ...JSON.parse(VERIFIED), arguments: undefined });
   await zk.create("/settings.masterd-application", new TextEncoder().encode(WITH_SETTINGS));
   assert.deepEqual((await read("/settings"))!.settings, { "parallelism.default": "2" });
   const common = { format: 1, id: ID, jobId: JOB_ID };

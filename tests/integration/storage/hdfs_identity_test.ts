@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { userInfo } from "node:os";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import { failureOf, openDirectory, pieces, signal, whole } from "../../support/hdfs_directory.ts";
 
@@ -103,4 +104,14 @@ Deno.test("an error names the file of a token that the server rejects", async ()
   await using storage = await openDirectory(cluster, { delegationTokenFile: file.path });
   const { message } = await failureOf(storage.write(NAME, pieces(5), { signal }), "denied");
   assert.ok(message.endsWith(`(called with the delegation token of ${file.path})`), message);
+});
+
+Deno.test("by default, each request names the user who runs masterd", async () => {
+  await using cluster = WebHdfsCluster.start();
+  await using storage = await openDirectory(cluster, { user: undefined });
+  await storage.write(NAME, pieces(5), { signal });
+  assert.deepEqual(
+    new Set(cluster.calls.map(({ parameters }) => parameters["user.name"])),
+    new Set([userInfo().username]),
+  );
 });

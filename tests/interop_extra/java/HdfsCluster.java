@@ -96,6 +96,7 @@ public final class HdfsCluster {
             case "start-data-node": startDataNode(); break;
             case "safe-mode": fileSystem().setSafeMode(SafeModeAction.valueOf("SAFEMODE_" + words[1])); break;
             case "mkdir": fileSystem().mkdirs(new Path(words[1])); break;
+            case "chown": fileSystem().setOwner(new Path(words[1]), words[2], null); break;
             case "space-quota": fileSystem().setQuota(new Path(words[1]), Long.MAX_VALUE, Long.parseLong(words[2])); break;
             case "files": makeFiles(words[1], Integer.parseInt(words[2])); break;
             default: throw new IllegalArgumentException("unknown word");

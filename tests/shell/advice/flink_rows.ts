@@ -210,7 +210,7 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
     finding: ["job-upgrade-unfinished", "application-without-job"],
     isSlow: true,
     cause: inApplication(
-      sh("touch slow-savepoint; masterd job upgrade --timeout 3 || rm slow-savepoint"),
+      sh("touch silent-savepoint; masterd job upgrade --timeout 3 || rm silent-savepoint"),
     ),
     follow: ["masterd job upgrade"],
   },

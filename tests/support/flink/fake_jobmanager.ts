@@ -71,6 +71,9 @@ Deno.serve({ hostname: "127.0.0.1", port }, async (request) => {
     ? JSON.parse(readFileSync("replies.json", "utf8"))
     : {};
   const { pathname } = new URL(request.url);
+  if (
+    existsSync("silent-savepoint") && job.state === "FINISHED" && pathname.includes("/savepoints/")
+  ) return new Response("", { status: 503 });
   if (pathname.endsWith("/stop")) {
     stopWithSavepoint(await request.json());
     return Response.json({}, { status: 202 });

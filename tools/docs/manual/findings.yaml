@@ -750,7 +750,8 @@ Jobs of Flink:
     meaning: >-
       The job of an [application](flink-jobs.md) has finished, was cancelled, or has failed for
       good, and its cluster has ended with it. The finding is only a warning if the job has finished
-      successfully. It stays until you resume, replace or dismiss the application.
+      successfully. masterd also ends a job that has restored the wrong state, or whose record
+      ZooKeeper has lost. The finding stays until you resume, replace or dismiss the application.
     remedy: >-
       `masterd logs` shows how the job ended. To continue with its state, run `masterd job resume`,
       or `masterd job upgrade` with another jar. To start without its state, run `masterd

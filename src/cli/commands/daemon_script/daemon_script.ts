@@ -1,6 +1,5 @@
 import type { Configuration } from "../../../config/configuration.ts";
 import { loadConfiguration, type LoadedConfiguration } from "../../../config/read_configuration.ts";
-import { currentUser } from "../../../config/local_host.ts";
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { startUnit, stopUnitsAndInstances, type Unit } from "../../../hosts/units/unit.ts";
 import { programDirOf } from "../../../os/own_program.ts";
@@ -20,6 +19,7 @@ import {
 import { OperationError } from "../../../hosts/errors.ts";
 import { sameVersionAdvice } from "../../../hosts/installation.ts";
 import { quoted } from "../../../base/text/shell_word.ts";
+import { currentUser } from "../../../os/user_name.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { sourceFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";

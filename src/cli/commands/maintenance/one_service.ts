@@ -5,7 +5,6 @@ import { nearest } from "../../../base/text/edit_distance.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";
 import type { Configuration } from "../../../config/configuration.ts";
-import { currentUser } from "../../../config/local_host.ts";
 import { formatAddress, formatHost } from "../../../config/values/host_port.ts";
 import { loadConfiguredCluster } from "../../../diagnosis/collect/configured_cluster.ts";
 import { stateOf } from "../../../diagnosis/ensemble/server_state.ts";
@@ -18,6 +17,7 @@ import {
   type MaintenanceState,
   readMaintenanceState,
 } from "../../../election/maintenance_change.ts";
+import { currentUser } from "../../../os/user_name.ts";
 import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";

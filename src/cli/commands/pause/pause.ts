@@ -2,7 +2,7 @@ import type { ZooKeeper } from "zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
-import { currentUser } from "../../../config/local_host.ts";
+import { currentUser } from "../../../os/user_name.ts";
 import { named } from "../../../switchover/switchover_text.ts";
 import { resetRecord } from "../../../election/failsafe/record.ts";
 import { type ElectionLayout, electionLayout } from "../../../election/layout.ts";

@@ -1,7 +1,7 @@
 import { printable } from "../../../base/text/printable.ts";
-import { currentUser } from "../../../config/local_host.ts";
 import { PROGRAM_ACTIONS } from "../../../election/program/records.ts";
 import { operateProgram } from "../../../master/program/operation.ts";
+import { currentUser } from "../../../os/user_name.ts";
 import { asStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";

@@ -11,7 +11,7 @@ import {
 import { fields } from "../../../base/json_document.ts";
 import { shortText } from "../../../base/text/printable.ts";
 import type { Configuration } from "../../../config/configuration.ts";
-import { currentUser, localHostTest, resolveLocalNames } from "../../../config/local_host.ts";
+import { localHostTest, resolveLocalNames } from "../../../config/local_host.ts";
 import { identityDirectories } from "../../../config/sections/env.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
 import { requestStatus } from "../../../diagnosis/collect/master_status.ts";
@@ -25,6 +25,7 @@ import {
 import { HAS_QUORUM } from "../../../election/failsafe/forced_takeover.ts";
 import { proofPath, TAKEOVER_PATH } from "../../../master/takeover_calls.ts";
 import { ignoreMissing } from "../../../os/files.ts";
+import { currentUser } from "../../../os/user_name.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { errorMessage } from "../../errors.ts";

@@ -159,6 +159,9 @@ const KERBEROS =
   "the server requires a valid Kerberos ticket (security.kerberos.login.keytab) or " +
   "delegation token (masterd.storage.hdfs.delegation-token-file)";
 
+/** Requests of releases up to 0.3.0 named no user, so HDFS gave their files to its guest. */
+const GUEST_FILES = "; to use files of the guest user, set masterd.storage.hdfs.user: dr.who";
+
 /** Parses the JSON of an error; undefined for any other text. */
 export function parseRemoteException(text: string): RemoteException | undefined {
   const remote = fields(parseJson(text)).RemoteException;
@@ -182,7 +185,8 @@ export function classifyError(status: number, headers: Headers, text: string): E
   if (requiresKerberos(status, headers)) {
     return { kind: "failed", error: "denied", detail: `${KERBEROS} (${detail})` };
   }
-  return { kind: "failed", error, detail, exception };
+  const advice = error === "denied" && text.includes(":dr.who:") ? GUEST_FILES : "";
+  return { kind: "failed", error, detail: detail + advice, exception };
 }
 
 /** Whether an error concerns the authentication, as opposed to the permissions of a file. */

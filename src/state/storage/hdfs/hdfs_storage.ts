@@ -1,4 +1,5 @@
 import type { Logger } from "../../../base/log/logger.ts";
+import { currentUser, localUser } from "../../../os/user_name.ts";
 import { Cleanups, isTemporaryName, newTemporaryName } from "../unfinished_blobs.ts";
 import { ignoreNotFound, isStorageError, StorageError } from "../errors.ts";
 import {
@@ -46,7 +47,7 @@ async function openIdentity(
   const { user, passwordFile, kerberos: login } = options.hdfs;
   if (passwordFile !== undefined) return await PasswordIdentity.open(bases, { user, passwordFile });
   if (login !== undefined) return new KerberosIdentity(bases, { ...options, login, user });
-  return new Identity(options.hdfs);
+  return new Identity({ ...options.hdfs, user: user ?? await localUser() ?? await currentUser() });
 }
 
 /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { newApplication } from "../../../../src/flink/application.ts";
 import { JobControl } from "../../../../src/flink/job/control.ts";
+import { isMismatch } from "../../../../src/flink/job/origin.ts";
 import type { FlinkOperations } from "../../../../src/flink/operations.ts";
 import type { FlinkJob } from "../../../../src/flink/rest_api.ts";
 import type { FlinkCollector, FlinkSnapshot } from "../../../../src/flink/snapshot.ts";
@@ -28,7 +29,10 @@ async function atTimeout(jobs: FlinkJob[] | undefined): Promise<string> {
   };
   const cluster = {
     collect: () => Promise.resolve(snapshot),
-    restApi: () => ({ ensureCheckpoint: () => Promise.resolve(false) }),
+    restApi: () => ({
+      restored: () => Promise.resolve(),
+      ensureCheckpoint: () => Promise.resolve(false),
+    }),
   };
   const control = new JobControl({
     cluster: cluster as unknown as FlinkCollector,
@@ -61,4 +65,20 @@ Deno.test("firstCheckpoint() leaves a job alone that restores, runs, or cannot b
   ) {
     await assert.rejects(atTimeout(jobs), { exitCode: 75, message: /has no checkpoint/ });
   }
+});
+
+Deno.test("only another state than the origin or a checkpoint of the job is a mismatch", () => {
+  for (
+    const [origin, path, isSavepoint, expected] of [
+      ["/a b/s", "file:/a%20b/s/", true, false],
+      ["file:///a//x/../s/_metadata", "file:/a/s", true, false],
+      ["hdfs:///s", "hdfs://node:8020/s", true, false],
+      ["s3a://b/s", "s3://b/s", true, false],
+      ["/s", `/c/${APPLICATION.jobId}/chk-9`, false, false],
+      ["/s", "/c/chk-9", false, false],
+      ["/s", "/other", true, true],
+      ["s3://b/s", "s3://c/s", true, true],
+      ["/s", `/c/${"0".repeat(32)}/chk-9`, false, true],
+    ] as const
+  ) assert.equal(isMismatch({ ...APPLICATION, origin }, { path, isSavepoint }), expected, path);
 });

@@ -27,6 +27,7 @@ const completed = (number: number, type = "CheckpointType{name='Checkpoint'}") =
   `Completed checkpoint ${number} for job ${JOB} (1 bytes)`,
 ];
 const STOPPED_8 = completed(8, "SavepointType{name='Suspend Savepoint'}");
+const SAVED_8 = completed(8, "SavepointType{name='Savepoint'}");
 const seen = (number: number) => ({
   progress: { wasSubmitted: true, checkpoint: { path: `s3://own/chk-${number}`, number } },
 });
@@ -109,7 +110,31 @@ const CASES: [name: string, expected: string, Situation][] = [
   ["local storage has checkpoints", "chk-11", {
     files: { "chk-9": 9, [SAVEPOINT]: 10, "chk-11": 11 },
   }],
-  ["a savepoint has followed them", SAVEPOINT, { files: { "chk-9": 9, [SAVEPOINT]: 10 } }],
+  ["a savepoint that no log explains has followed them", "unknown", {
+    files: { "chk-9": 9, [SAVEPOINT]: 10 },
+  }],
+  ["a savepoint of the running job has followed it", "chk-7", {
+    files: { "chk-7": 7, [SAVEPOINT]: 8 },
+    logs: [[...completed(7), ...SAVED_8, ended()]],
+  }],
+  ["an earlier leader has logged such a savepoint", "chk-7", {
+    files: { "chk-7": 7, [SAVEPOINT]: 8 },
+    logs: [SAVED_8],
+  }],
+  ["0.3.0 has recorded such a savepoint", "origin", {
+    files: { [SAVEPOINT]: 8 },
+    logs: [[...FROM_ORIGIN, ...SAVED_8, ended()]],
+    end: { ...STARTED.end, restorePoint: { path: `/${SAVEPOINT}`, number: 8, isFinal: true } },
+  }],
+  ["a supervisor has seen the stop in remote storage", SAVEPOINT, {
+    logs: [[...completed(7), ...STOPPED_8, ended("FINISHED")]],
+    progress: { wasSubmitted: true, stop: { path: `s3://b/${SAVEPOINT}`, number: 8 } },
+  }],
+  ["ZooKeeper was lost during a checkpoint", "unknown", {
+    files: { "chk-7": 7, "chk-8": 8 },
+    logs: [completed(7)],
+    end: { ...STARTED.end, isLost: true },
+  }],
   ["several starts can have had the ID", "unknown", {
     id: "1",
     files: { "chk-20": 20, "chk-50": 50 },

@@ -60,6 +60,7 @@ async function application({ crashAt = 0, version = "1.20.5", settings = [] as s
       requireReady: nothing,
       hasChangelog: () => effect(false),
       cleanedUp: nothing,
+      cancel: () => effect(void (world.isRunning = false)),
       async stopWithSavepoint(running: Application) {
         world.ofFirst = {
           stored: [{ path: "/savepoint", number: 5 }],
@@ -363,4 +364,36 @@ Deno.test("a start names the jobs that another major version has stored", async 
     await zk.createPath(`/flink/default/${node}/1234`);
     await assert.rejects(start(), /1234.*savepoint/);
   }
+});
+
+Deno.test("a new job that restores another state is rolled back, unless it has a checkpoint", async () => {
+  for (const finalNumber of [5, 6]) {
+    const cluster = await application();
+    cluster.world.ofLater = { originNumber: 5, finalNumber };
+    cluster.control.firstCheckpoint = () =>
+      Promise.resolve(cluster.world.jar === NEW ? { mismatch: "/other" } : {});
+    await assert.rejects(upgradeJob(withJar(NEW), cluster), {
+      exitCode: finalNumber === 5 ? 1 : 75,
+      message: /\/other instead of \/savepoint/,
+    });
+    if (finalNumber === 6) {
+      assert.ok(!cluster.world.isRunning);
+      await assert.rejects(resumeJob({}, cluster), /Choose a state with --from/);
+      await resumeJob({ from: "/savepoint" }, cluster);
+    }
+    assert.deepEqual(cluster.runs().slice(1), [`${OLD} --fromSavepoint /savepoint one`]);
+  }
+});
+
+Deno.test("a repeated resume verifies the job that an interrupted one has started", async () => {
+  const cluster = await application();
+  await cluster.store.update(cluster.first, { end: endedNow("failed") });
+  cluster.control.firstCheckpoint = () => Promise.reject(new Error("crash"));
+  await assert.rejects(resumeJob({ from: "/chk-7" }, cluster), /crash/);
+  cluster.control.firstCheckpoint = () => Promise.resolve({ mismatch: "/other" });
+  await assert.rejects(resumeJob({}, cluster), {
+    exitCode: 75,
+    message: /cancelled.*--from \/chk-7/,
+  });
+  await assert.rejects(upgradeJob({}, cluster), /Choose a state with --from/);
 });
