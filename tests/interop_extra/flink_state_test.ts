@@ -131,11 +131,12 @@ for (const scheme of ["remote", "file"]) {
       "it fails, and the job restarts",
       () => upgrade("fail-snapshot", 1, /old job continues/),
     );
+    await job.touch("no-restarts");
+    await step("a task fails after it", () => upgrade("fail-commit", 0, /from \S+savepoint-/));
     await step(
       "it fails, and no restart is left",
       () => upgrade("fail-snapshot", 0, /from \S+chk-\d+/),
     );
-    await step("a task fails after it", () => upgrade("fail-commit", 0, /from \S+savepoint-/));
     await step("it takes longer than the timeout", async () => {
       await inBackground("--timeout 55", () => printed(/still working[^]*still working/));
       await printed(/was upgraded/);

@@ -13,7 +13,7 @@ import org.apache.flink.streaming.api.environment.StreamExecutionEnvironment;
 
 /**
  * Counts into a transactional sink, which moves files from DIRECTORY/open to DIRECTORY/committed. The test triggers
- * the checkpoints, and causes faults with files in that directory. The job restarts once.
+ * the checkpoints, and causes faults with files in that directory.
  * Arguments: DIRECTORY [STATE], where the job itself chooses to restore STATE.
  */
 public class CommittingJob implements MapFunction<Long, Long>, CheckpointedFunction, CheckpointListener {
@@ -28,7 +28,7 @@ public class CommittingJob implements MapFunction<Long, Long>, CheckpointedFunct
   public static void main(String[] arguments) throws Exception {
     Configuration configuration = new Configuration();
     configuration.setString("restart-strategy.type", "fixed-delay");
-    configuration.setString("restart-strategy.fixed-delay.attempts", "1");
+    configuration.setString("restart-strategy.fixed-delay.attempts", new File(arguments[0], "no-restarts").delete() ? "0" : "4");
     if (arguments.length > 1) configuration.setString("execution.state-recovery.path", arguments[1]);
     var environment = StreamExecutionEnvironment.getExecutionEnvironment(configuration);
     environment.enableCheckpointing(1_000_000_000);
