@@ -19,7 +19,7 @@ cd -- "$MASTERD_HOME" || exit
 [[ -z $log_file ]] || exec 3>&1 >>"$log_file" 2>&1 || exit
 if [[ -n $log_file && $(stat -f -c %T -- "$log_file") =~ nfs|fuse|cifs|smb|ceph ]]; then
   # shellcheck disable=SC2016
-  copy='trap "" HUP INT; while IFS= read -r line; do printf "%s\n" "$line" >>"$1"; done'
+  copy='trap "" HUP INT; while IFS= TMOUT=0 read -r line; do printf "%s\n" "$line" >>"$1"; done'
   # shellcheck disable=SC2016
   exec > >(masterd_script=$copy exec sh -c 'eval "$masterd_script"' masterd-log-writer "$log_file" >/dev/null 2>&1 3>&-) 2>&1
 fi
@@ -36,7 +36,7 @@ if [[ -n $log_file ]]; then
   export MASTERD_READY_FILE=$ready_file MASTERD_LOG_FILE=$log_file
   echo "$!" >&3
   exec 3>&-
-  read -r _ || exit
+  TMOUT=0 read -r _ || exit
   exec </dev/null
   trap '' HUP
 fi

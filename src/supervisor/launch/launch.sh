@@ -18,7 +18,7 @@ unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT MASTERD_LOG_FILE MAS
 # Reads the next string into masterd_text.
 next() {
   masterd_text=
-  while IFS= LC_ALL=C read -r masterd_line || exit; do
+  while IFS= LC_ALL=C TMOUT=0 read -r masterd_line || exit; do
     masterd_text=$masterd_text${masterd_line#?}
     case $masterd_line in =*) return ;; esac
     masterd_text="$masterd_text

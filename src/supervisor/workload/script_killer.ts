@@ -4,7 +4,7 @@ import { RUN_FROM_ENVIRONMENT, scriptEnvironment } from "../launch/shell.ts";
 /** Only the daemon holds its input open. The last line lists the scripts that are running. */
 const SHELL_SCRIPT = `trap '' TERM INT HUP QUIT PIPE USR1 USR2
 masterd_ids=
-while read -r masterd_line; do masterd_ids=$masterd_line; done
+while TMOUT=0 read -r masterd_line; do masterd_ids=$masterd_line; done
 for masterd_id in $masterd_ids; do "$@" release --workload "$masterd_id"; done`;
 
 let current: ScriptKiller | undefined;

@@ -6,7 +6,8 @@
 trap '' TERM INT HUP QUIT PIPE USR1 USR2
 masterd_id=$1 masterd_cgroup=$2 masterd_file=$3 masterd_state=idle
 shift 3
-while read -r masterd_line; do masterd_state=${masterd_line}; done
+# Bash takes TMOUT, which hardened hosts export, as the timeout of `read`.
+while TMOUT=0 read -r masterd_line; do masterd_state=${masterd_line}; done
 
 # Built-in commands first, because the disk may be dead.
 case ${masterd_state} in running\ *) kill -s KILL -- "-${masterd_state#* }" 2>/dev/null ;; esac
