@@ -934,6 +934,10 @@ components:
         }
         protection: { enum: [cgroup, subreaper], description: How its processes are found }
         untracked: { type: string, description: Why it could survive a crash }
+        blocksMove: {
+          type: boolean,
+          description: This leader does not give up until after-stop succeeds,
+        }
         unfinished: { type: string, description: Why the last command may still be active }
         kept: { type: string, description: Why after-stop has failed before this run }
     State:

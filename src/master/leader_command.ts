@@ -24,7 +24,7 @@ import type { Workload } from "../supervisor/workload/workload.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
 import { CommandSessions, type CommandSessionsOptions } from "./command_sessions.ts";
 import type { CommandReport } from "./policy/defects.ts";
-import type { PlannedMove } from "../election/switchover/planned_move.ts";
+import { DEFECT_RETRY_MS, type Move } from "../election/switchover/planned_move.ts";
 import { PlannedStop } from "./planned_stop.ts";
 import { untilStopIsOverdue } from "./unreachable_stop.ts";
 
@@ -95,6 +95,10 @@ export class LeaderCommand implements AsyncDisposable {
   #isLeading = false;
   /** A forced leadership has ended, and the ordinary one that follows it gets its resources. */
   #isBetweenTerms = false;
+  /** From the start until the disposal of a command whose resources only after-stop releases, and no watchdog. */
+  #dependsOnHook = false;
+  /** The last command was stopped because of its health checks. */
+  #hasFailedChecks = false;
   #wasKilled = false;
   /** The number of reloads in progress. */
   #excuses = 0;
@@ -136,7 +140,7 @@ export class LeaderCommand implements AsyncDisposable {
       },
       onSessions: (sessions) => this.#sessions.set(sessions),
       beforeStart: (signal) => this.#beforeStart(signal),
-      mayKeep: (signal) => this.#mayKeep(signal),
+      mayKeep: (options) => this.#mayKeep(options),
     });
     this.reconfigure(options.command);
   }
@@ -165,12 +169,20 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** The state, as the HTTP API shows it. */
-  get status(): (CommandState | { kind: "stopped" }) & Partial<Protection> {
+  get status(): (CommandState | { kind: "stopped" }) & Partial<Protection> & { blocksMove?: true } {
     const isStopped = this.switch.isStopped && this.state.value.kind === "idle";
     return {
       ...isStopped ? { kind: "stopped" } : this.#coolDown ?? this.state.value,
       ...this.#supervisor.protection,
+      ...(this.unreleased ?? (this.#dependsOnHook && this.#supervisor.protection?.kept)) &&
+        { blocksMove: true },
     };
+  }
+
+  /** The failure of after-stop because of which this leader must not give up by itself. */
+  get unreleased(): string | undefined {
+    const isHeld = this.#dependsOnHook && this.#supervisor.isHookFailing;
+    return isHeld ? this.#supervisor.protection?.unfinished : undefined;
   }
 
   get settings(): JobmanagerCommand {
@@ -249,10 +261,26 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** Takes charge of the move if an after-stop hook could prevent it. */
-  stopForMove(move: PlannedMove): boolean {
+  stopForMove(move: Move): boolean {
     if (!this.#isLeading || this.settings.afterStop === undefined) return false;
+    if (move.isForDefect && !this.#dependsOnHook) return false;
     this.#plannedStop!.request(move);
     return true;
+  }
+
+  /** Like `stopForMove()`, for a leader that wants to give up. Until `proceed` is called, it must keep asking. */
+  stopToGiveUp(proceed: Move["proceed"]): boolean {
+    if (!this.#dependsOnHook) return false;
+    if (!this.#plannedStop!.isBusy) {
+      this.stopForMove({ isForDefect: true, retryMs: DEFECT_RETRY_MS, proceed });
+    }
+    return true;
+  }
+
+  /** For a leader that cannot restart its stopped command: repeats after-stop until it may give up, or the signal aborts. */
+  async untilReleased(signal: AbortSignal): Promise<void> {
+    const pauses = backoff(CLEANUP_PAUSES);
+    while (!signal.aborted && !await this.#tryRelease()) await sleep(pauses.next().value, signal);
   }
 
   /** Call this when a start is imminent, to make it faster. */
@@ -273,6 +301,7 @@ export class LeaderCommand implements AsyncDisposable {
     const onReady = () => ready.resolve(true);
     this.#isLeading = true;
     this.#isBetweenTerms = false;
+    this.#dependsOnHook = this.settings.afterStop !== undefined && options.lease === undefined;
     this.#plannedStop = new PlannedStop(this.#supervisor, this.#options.logger);
     const run = (signal: AbortSignal) =>
       this.switch.follow({
@@ -303,6 +332,9 @@ export class LeaderCommand implements AsyncDisposable {
         });
         ended[Symbol.dispose]();
         await limiting;
+        // Waits only if an error has ended the steps of the leader, and nothing has ended its term.
+        await this.untilReleased(options.signal);
+        this.#dependsOnHook = false;
         if (options.lease === undefined && !await this.#keepForElection(leadership)) {
           await this.#untilDead(leadership);
         }
@@ -332,13 +364,17 @@ export class LeaderCommand implements AsyncDisposable {
 
   async #run(
     context: RunContext,
-    { pause, onReady, signal }: StartOptions & { onReady: () => void },
+    { pause = sleep, onReady, signal }: StartOptions & { onReady: () => void },
   ): Promise<{ wasKilled?: boolean }> {
     const end = await runWithRestarts(this.#hotStandby ?? this.#supervisor, context, {
       restart: () => this.#options.command.restart,
       health: this.#health,
-      pause,
+      pause: async (ms, signal) => {
+        if (this.#dependsOnHook) await this.#tryRelease();
+        await pause(ms, signal);
+      },
       onState: (state) => {
+        if (state.kind === "stopping" && state.reason) this.#hasFailedChecks = true;
         if (state.kind === "waiting") this.#lastFailure = state;
         this.#show(state);
         if (state.kind === "running" && state.isReady) onReady();
@@ -350,9 +386,22 @@ export class LeaderCommand implements AsyncDisposable {
     return this.#wasKilled ? { wasKilled: true } : {};
   }
 
-  /** If the health check still passes, the service runs outside the command, for example in a container. */
-  async #mayKeep(signal: AbortSignal): Promise<boolean> {
-    if (!this.#isLeading && !this.#isBetweenTerms) return false;
+  /** Repeats after-stop if it keeps this leader from giving up. Returns false if it still does. */
+  async #tryRelease(): Promise<boolean> {
+    await this.#supervisor.untilSettled();
+    if (this.unreleased !== undefined) await this.cleanUp();
+    return this.unreleased === undefined;
+  }
+
+  /**
+   * If the health check still passes, the service runs outside the command, for example in a container. If it has
+   * already failed before the stop, it cannot tell a container that has ended from one that hangs.
+   */
+  async #mayKeep(
+    { isMoveCancelled, signal }: { isMoveCancelled: boolean; signal: AbortSignal },
+  ): Promise<boolean> {
+    if (!this.#isLeading && !this.#isBetweenTerms || this.#hasFailedChecks) return false;
+    if (isMoveCancelled) return true;
     const passes = this.settings.ready !== undefined &&
       await this.checkHealth(signal).then(() => true, () => false);
     if (passes) {
@@ -361,12 +410,13 @@ export class LeaderCommand implements AsyncDisposable {
     return !passes;
   }
 
-  /** Returns true if ZooKeeper has elected this forced leader, and its command can start again. */
+  /** Returns true if ZooKeeper has elected this forced leader, and the next term takes over what its command has left. */
   async #keepForElection({ handover, lost: signal }: Leadership): Promise<boolean> {
     if (!(handover.reason instanceof ElectedError)) return false;
     if (await this.cleanUp() === undefined) return true;
     this.#isBetweenTerms = true;
-    return this.#isBetweenTerms = await this.#supervisor.keepResources({ signal });
+    return this.#isBetweenTerms = await this.#supervisor.keepResources({ signal }) ||
+      this.#supervisor.isHookFailing;
   }
 
   /** Limits each stop during this leadership, also the one for a shutdown of the daemon. */
@@ -396,6 +446,7 @@ export class LeaderCommand implements AsyncDisposable {
 
   async #beforeStart(signal: AbortSignal): Promise<void> {
     const { command: { ready, health: { timeoutMs } }, logger } = this.#options;
+    this.#hasFailedChecks = false;
     // A program that is restarted must not find its own ephemeral nodes.
     await this.#sessions.closed;
     if (ready === undefined) return;

@@ -33,7 +33,7 @@ export interface Candidate {
   /** Absent where no command is configured. */
   command?:
     & Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">
-    & Partial<Pick<LeaderCommand, "stopForMove">>;
+    & Partial<Pick<LeaderCommand, "stopForMove" | "untilReleased">>;
   /** Absent without ZooKeeper. */
   program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
@@ -258,7 +258,7 @@ async function provideService(
  */
 async function beforeRestart(
   term: Term,
-  { moves, role, address }: Candidate,
+  { moves, role, address, command }: Candidate,
   { state, ms, signal }: { state?: OpenedState; ms: number; signal: AbortSignal },
 ): Promise<void> {
   await moves.pause(ms, signal);
@@ -266,7 +266,9 @@ async function beforeRestart(
   // After the publication, the files of this host are the newest.
   const restoresFiles = role.phase.kind === "elected";
   const defect = await state?.refresh({ address, restoresFiles, signal: term.ended });
-  if (defect) term.giveUp(defect);
+  if (defect === undefined) return;
+  await command?.untilReleased?.(term.ended);
+  term.giveUp(defect);
 }
 
 async function publish(

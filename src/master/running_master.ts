@@ -48,6 +48,7 @@ export class RunningMaster implements Running {
       isCommandReady: programOf(options.configuration.jobmanager.command) === undefined
         ? undefined
         : () => isCommandReady(command?.state.value),
+      command,
       saveFiles: (signal) => state?.saveFiles(signal),
       retest: (signal) => Promise.all([hostCheck.retest(signal), virtualIps?.retest()]),
       logger: options.logger,

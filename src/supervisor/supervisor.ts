@@ -34,7 +34,7 @@ export interface SupervisorOptions {
   /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
   unfinished?: Unfinished;
   /** Whether the next command may start with the resources of the last one; see `keepResources()`. */
-  mayKeep?: (signal: AbortSignal) => Promise<boolean>;
+  mayKeep?: (options: { isMoveCancelled: boolean; signal: AbortSignal }) => Promise<boolean>;
   /** The processes of this host by default. */
   system?: GuardSystem;
 }
@@ -69,6 +69,8 @@ export class Supervisor implements AsyncDisposable {
   #kept: Unfinished | undefined;
   #keptReason: string | undefined;
   #isRefusing = false;
+  /** The workload whose after-stop hook has succeeded at its latest cleanup by this process. */
+  #released: Workload | undefined;
   #recorded: Workload | undefined;
 
   constructor(options: SupervisorOptions) {
@@ -89,6 +91,14 @@ export class Supervisor implements AsyncDisposable {
       unfinished: isActive ? undefined : (this.#unfinished ?? this.#kept)?.reason,
       ...isActive && this.#keptReason !== undefined && { kept: this.#keptReason },
     };
+  }
+
+  /** Whether no command is active, and the after-stop hook of the last one is not known to have succeeded. */
+  get isHookFailing(): boolean {
+    return !this.#running?.command.isActive &&
+      [this.#unfinished, this.#kept].some((last) =>
+        last?.workload.afterStop !== undefined && last.workload !== this.#released
+      );
   }
 
   /** Whether the last start was refused, because the previous command may be alive. */
@@ -115,8 +125,8 @@ export class Supervisor implements AsyncDisposable {
   /**
    * Lets the next command start with what the after-stop hook could not release, if the last cleanup has found no
    * other problem. That hook stays due until a command is active, whose own hook replaces it. Returns whether a
-   * command can start now. A cancelled move accepts any failure of the hook, because a refusal would lead to the
-   * failover that the cancellation prevents.
+   * command can start now. A cancelled move accepts any failure of the hook, so that it does not end a service
+   * that worked. It does not lift an earlier refusal.
    */
   async keepResources(
     { isMoveCancelled = false, signal }: { isMoveCancelled?: boolean; signal: AbortSignal },
@@ -124,7 +134,9 @@ export class Supervisor implements AsyncDisposable {
     const last = this.#unfinished;
     if (last === undefined) return true;
     if (last.kind !== "hook-failed") return false;
-    const mayKeep = isMoveCancelled || last.hasHookExited && await this.#options.mayKeep?.(signal);
+    isMoveCancelled &&= !this.#isRefusing;
+    const mayKeep = (isMoveCancelled || last.hasHookExited) &&
+      await this.#options.mayKeep?.({ isMoveCancelled, signal });
     if (!mayKeep || signal.aborted) return false;
     await this.#cleanups.run("", () => Promise.resolve(this.#keep(last)));
     return this.#unfinished === undefined;
@@ -160,7 +172,10 @@ export class Supervisor implements AsyncDisposable {
 
   async #remainsOf(workload: Workload): Promise<Remains | undefined> {
     const kill = () => killWithLimit(workload, this.#system);
-    return (await cleanUpWorkload(workload, { kill, logger: this.#options.logger })).remains;
+    const { logger } = this.#options;
+    const { remains, hasHookFailed } = await cleanUpWorkload(workload, { kill, logger });
+    this.#released = hasHookFailed ? undefined : workload;
+    return remains;
   }
 
   async #cleanUpLast({ needsProof = false } = {}): Promise<string | undefined> {

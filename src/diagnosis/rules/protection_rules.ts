@@ -1,17 +1,27 @@
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { movingCommand } from "./remedies.ts";
 
 /** Whether the command could be active on two hosts. */
 export const PROTECTION_RULES: readonly Rule[] = [
   rule({
     name: "command-not-stopped",
     severity: "critical",
-    when: (snapshot) => some(reasons(snapshot, "unfinished")),
-    sentence: (masters) => `The last command may still be active on ${listed(masters)}`,
-    advice: () =>
-      "Stop it on that host now; the master's log has the output of the hook. " +
-      "That master keeps trying, and returns to the election when it succeeds",
+    when: (snapshot) => {
+      const [active, blocked] = [some(reasons(snapshot, "unfinished")), blockedMove(snapshot)];
+      return active || blocked ? { active, blocked } : undefined;
+    },
+    sentence: ({ active, blocked }) =>
+      [active && `The last command may still be active on ${listed(active)}`, blocked].filter(
+        Boolean,
+      ).join(". "),
+    advice: ({ blocked }) =>
+      blocked
+        ? "For a mount, `fuser -vm PATH` as root lists the processes that use it; the master's log has the output " +
+          "of the hook. That master keeps repeating the hook, and needs no restart"
+        : "Stop it on that host now; the master's log has the output of the hook. " +
+          "That master keeps trying, and returns to the election when it succeeds",
     explains: ["command-failing", "cooling-down"],
   }),
   rule({
@@ -45,6 +55,19 @@ export function protectionLines(snapshot: ClusterSnapshot): string[] {
     `${kind} on ${listed(all.map(({ name }) => name))}`
   );
   return parts.length === 0 ? [] : [`process protection: ${parts.join("; ")}`];
+}
+
+/** If the service is down on a leader that cannot hand it over. Includes the remedy, because the status shows no advice. */
+function blockedMove(snapshot: ClusterSnapshot): string | undefined {
+  const leader = answering(snapshot).find(({ status: { command, fitness } }) =>
+    command?.blocksMove === true && command.kind !== "stopped" &&
+    (command.unfinished !== undefined || fitness?.level === "down")
+  );
+  return leader &&
+    `${leader.name} keeps leadership until its after-stop hook succeeds: unmount or stop what the hook leaves ` +
+      `there, or run ${
+        movingCommand("switchover --force", snapshot)
+      }, which risks a second mount and the loss of unsaved files`;
 }
 
 function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untracked"): string[] {

@@ -7,7 +7,7 @@ import type { LatchNode } from "../latch.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { MaintenanceError } from "../maintenance.ts";
 import { type FitnessSource, type LeaveReason, watchPlace } from "../queue_place.ts";
-import { PlannedMove } from "./planned_move.ts";
+import { DEFECT_RETRY_MS, type Move, PlannedMove } from "./planned_move.ts";
 import {
   decideAction,
   isPending,
@@ -38,7 +38,7 @@ export interface SwitchoverCandidateOptions {
   /** Whether it still leads in failsafe mode, although it has a new latch node. */
   isContinued?: boolean;
   /** Returns true if the leader lets the move proceed or cancels it later. Otherwise `handover` aborts immediately. */
-  onPlannedMove?: (move: PlannedMove) => boolean;
+  onPlannedMove?: (move: Move) => boolean;
   logger: Logger;
 }
 
@@ -140,7 +140,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
     const { onPlannedMove, reader } = this.#options;
     const onRelease = () =>
       this.#abort(this.#handover, request, "releasing leadership for a switchover");
-    if (onPlannedMove === undefined || !isPlanned(request)) return onRelease();
+    if (onPlannedMove === undefined || request.isForced) return onRelease();
     const { id } = request;
     if (this.#move !== undefined && (this.#move.id === id || !this.#move.isCancelled)) return;
     this.#stop.signal.throwIfAborted();
@@ -148,7 +148,8 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#move = new PlannedMove({
       id,
       deadline,
-      retryMs: hookRetryMs(request),
+      isForDefect: !isPlanned(request),
+      retryMs: isPlanned(request) ? hookRetryMs(request) : DEFECT_RETRY_MS,
       onRelease,
       onChange: () => this.#wake(),
     });
@@ -200,9 +201,12 @@ export class SwitchoverCandidate implements AsyncDisposable {
   }
 
   #releaseLate(): void {
-    if (this.#stage !== "leading") return;
+    if (this.#stage !== "leading" || this.#move?.isCancelled === false) return;
     this.#options.logger.warn("the switchover was not completed in time, releasing leadership");
-    this.#handover.abort(new Error("The switchover was not completed in time"));
+    const proceed = () =>
+      this.#handover.abort(new Error("The switchover was not completed in time"));
+    const move = { isForDefect: true, retryMs: DEFECT_RETRY_MS, proceed };
+    if (!this.#options.onPlannedMove?.(move)) proceed();
   }
 }
 

@@ -3,6 +3,21 @@ import { monotonicNow } from "../../base/clock.ts";
 import type { Watching } from "../watch_loop.ts";
 import { decodeHold, decodeReady, encodeReady, type Hold } from "./documents.ts";
 
+/** A leader that moves because of a defect tries again later, so it does not keep the service down for long. */
+export const DEFECT_RETRY_MS = 2000;
+
+/** A move before which the leader releases its resources, and which it cancels if that fails. */
+export interface Move {
+  /** Of the switchover, if there is one. */
+  readonly id?: string;
+  /** A defect of the leader causes it. With a watchdog, it is therefore not cancelled. */
+  readonly isForDefect: boolean;
+  readonly retryMs: number;
+  readonly expired?: AbortSignal;
+  proceed(): void | Promise<void>;
+  hold?(hold: Hold): void;
+}
+
 export interface PlannedMoveOptions {
   /** Of the switchover. */
   id: string;
@@ -10,17 +25,19 @@ export interface PlannedMoveOptions {
   deadline: number;
   /** For how long a failed cleanup is repeated, unless the deadline comes first. */
   retryMs: number;
+  isForDefect?: boolean;
   onRelease: () => void;
   /** There is something to report. */
   onChange: () => void;
 }
 
 /**
- * A switchover that no fault requires, as the leader sees it. The leader first releases its resources, and keeps
+ * A switchover without `--force`, as the leader sees it. The leader first releases its resources, and keeps
  * its leadership if that fails.
  */
-export class PlannedMove {
+export class PlannedMove implements Move {
   readonly id: string;
+  readonly isForDefect: boolean;
   readonly retryMs: number;
   readonly #options: PlannedMoveOptions;
   readonly #expired = new AbortController();
@@ -30,6 +47,7 @@ export class PlannedMove {
 
   constructor(options: PlannedMoveOptions) {
     this.id = options.id;
+    this.isForDefect = options.isForDefect ?? false;
     this.retryMs = options.retryMs;
     this.#options = options;
     // The service is down meanwhile, so this must not depend on ZooKeeper.

@@ -40,7 +40,7 @@ export function mustStepAside(participant: string, { request, queue }: Switchove
   return participant !== request.from && findTarget({ request, queue }) !== undefined;
 }
 
-/** Whether the leader may still cancel this switchover, because neither a fault nor an operator insists on it. */
+/** Whether neither a fault nor an operator insists on this switchover. */
 export function isPlanned({ cause, isForced }: SwitchoverRequest): boolean {
   return !isForced && !isDefectCause(cause);
 }

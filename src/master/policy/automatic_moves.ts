@@ -26,6 +26,7 @@ import { untilHeartbeat } from "../../election/registration.ts";
 import type { MasterRole, Term } from "../role.ts";
 import type { OwnFitness } from "./own_fitness.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import type { LeaderCommand } from "../leader_command.ts";
 
 export interface AutomaticMovesOptions {
   participant: string;
@@ -38,6 +39,7 @@ export interface AutomaticMovesOptions {
   settings: () => { priority: number; failbackDelayMs?: number; coolDownMs?: number };
   /** Absent without a command. */
   isCommandReady?: () => boolean;
+  command?: Pick<LeaderCommand, "unreleased" | "stopToGiveUp">;
   /** Saves the files, if any are configured. Returns why that has failed. */
   saveFiles: (signal: AbortSignal) => Promise<string | undefined> | undefined;
   /** Tests the host and its links now. After a fault on all hosts, the target may just have noticed its end first. */
@@ -48,7 +50,7 @@ export interface AutomaticMovesOptions {
     options: {
       cause: MoveCause;
       onPlan: () => Promise<void>;
-      /** Awaited if this leader has cancelled the move, because its after-stop hook fails. */
+      /** Awaited if this leader has cancelled a failback, because its after-stop hook fails. */
       onCancel: () => Promise<void>;
       signal: AbortSignal;
     },
@@ -191,6 +193,7 @@ export class AutomaticMoves {
       defects: fitness.defects,
       hasCommand: isCommandReady !== undefined,
       isPublished: role.phase.kind === "leading",
+      unreleased: this.#options.command?.unreleased,
       isSwitchoverStuck: observed.isSwitchoverStuck,
       failbackDelayMs,
       cluster,
@@ -198,9 +201,11 @@ export class AutomaticMoves {
     switch (decision.kind) {
       case "give-up":
         if (decision.ifAlive && !await this.#confirmMove(observed, decision.ifAlive)) return;
-        await this.#write(observed, decision.record)
-          .catch((error) => logger.warn("cannot record the move", { error }));
-        return observed.giveUp(decision.defect);
+        return await this.#afterRelease(observed, async () => {
+          await this.#write(observed, decision.record)
+            .catch((error) => logger.warn("cannot record the move", { error }));
+          observed.giveUp(decision.defect);
+        });
       case "end-turn":
         this.#turnEnd = this.#endTurn(observed, decision);
         return await this.#turnEnd.finally(() => this.#turnEnd = undefined);
@@ -228,7 +233,13 @@ export class AutomaticMoves {
       .catch((error) => logger.warn("cannot record the move", { error }));
     // An operator may have restarted the command meanwhile.
     const defect = decisiveDefect(fitness.defects);
-    if (defect?.level === "down" && !defect.keepsTurn) observed.giveUp(defect);
+    if (defect?.level !== "down" || defect.keepsTurn) return;
+    await this.#afterRelease(observed, () => observed.giveUp(defect));
+  }
+
+  /** Only a stop of the command shows whether after-stop works. If it fails, `giveUp` is not called. */
+  async #afterRelease({ ended }: Term, giveUp: () => void | Promise<void>): Promise<void> {
+    if (!ended.aborted && !this.#options.command?.stopToGiveUp(giveUp)) await giveUp();
   }
 
   /** A dead host keeps its place in the queue until its session expires. Returns whether the move is still right. */

@@ -17,7 +17,7 @@ export interface Placed {
 
 type Parts = Pick<
   AutomaticMovesOptions,
-  "role" | "fitness" | "isCommandReady" | "saveFiles" | "retest" | "logger"
+  "role" | "fitness" | "isCommandReady" | "command" | "saveFiles" | "retest" | "logger"
 >;
 
 /** Applies the rule for who leads with the configuration of a master. */
@@ -41,7 +41,8 @@ export function openMoves(master: Placed, parts: Parts): AutomaticMoves {
       const request = { ...options, to, timeoutMs, actor, logger: parts.logger };
       const result = await planAndSwitchOver(configuration, request);
       if (result.kind === "switched") return undefined;
-      if (result.kind === "failed" && result.hold?.isCancelled) await options.onCancel();
+      const isCancelled = result.kind === "failed" && result.hold?.isCancelled;
+      if (isCancelled && options.cause === "failback") await options.onCancel();
       const problem = switchoverText(result, timeoutMs);
       if (result.kind === "failed" && isUnanswered(result) && !result.filesProblem) {
         throw new Error(problem);

@@ -13,6 +13,8 @@ export interface Facts {
   defects: readonly Defect[];
   hasCommand: boolean;
   isPublished: boolean;
+  /** Why after-stop has not released the resources of its stopped command. Absent if a watchdog would release them. */
+  unreleased?: string;
   /** Whether its last switchover ran out of time. One master with a slow link can delay them all. */
   isSwitchoverStuck?: boolean;
   /** Undefined if failback is off. */
@@ -77,7 +79,9 @@ export const BARRED_MS = 5000;
 
 /** Decides whether the elected master keeps leadership. */
 export function decide(facts: Facts): Decision {
-  const { cluster } = facts;
+  const { cluster, unreleased } = facts;
+  // A second mount is worse than an outage.
+  if (unreleased !== undefined) return { kind: "stay", why: unreleased };
   const defect = decisiveDefect(facts.defects);
   if (defect?.level === "barred") return { kind: "give-up", defect };
   const isDown = defect?.level === "down";

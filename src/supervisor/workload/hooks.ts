@@ -65,7 +65,7 @@ export async function cleanUpWorkload(
   { logger, kill, ...options }: CleanUpOptions & {
     kill: () => Promise<{ left: number }>;
   },
-): Promise<{ left: number | undefined; remains?: Remains }> {
+): Promise<{ left: number | undefined; remains?: Remains; hasHookFailed?: true }> {
   const killAll = () =>
     kill().then(({ left }) => left, (error) => {
       logger.error("cannot search for processes of the command", { error });
@@ -76,6 +76,7 @@ export async function cleanUpWorkload(
   const failed = await runAfterStop(workload, { logger, ...options });
   if (left !== 0 && workload.afterStop) left = await killAll();
   const remains = processesLeft(left) ?? failed;
+  if (failed) return { left, remains, hasHookFailed: true };
   if (remains !== undefined || workload.untracked === undefined) return { left, remains };
   const reason = `the guard of the command is dead, and ${workload.untracked}`;
   return { left, remains: { kind: "untracked", reason } };

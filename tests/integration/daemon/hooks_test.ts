@@ -2,6 +2,8 @@ import assert from "node:assert/strict";
 import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
+const KEEPS = /keeping leadership although.*why="the after-stop hook failed/;
+
 /** Each master writes what it does to one file. A file NAME-fails in its directory lets that hook fail. */
 async function clusterWithHooks(
   { settings = "", wait = "", sessionTimeout = "10 s", hasCommand = true } = {},
@@ -138,7 +140,7 @@ for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
   });
 }
 
-Deno.test("a planned move fails at its timeout, and a restart that fails leads to a failover", async () => {
+Deno.test("a planned move fails at its timeout, and a restart that fails moves only after the hook", async () => {
   await using cluster = await clusterWithHooks({
     settings: "masterd.jobmanager.restart-attempts: 1",
   });
@@ -156,7 +158,59 @@ Deno.test("a planned move fails at its timeout, and a restart that fails leads t
     ({ text }) => /has cancelled the switchover.*after-stop hook failed/.test(text),
   );
   assert.equal(code, 75);
+  await a.says(KEEPS);
+  const critical = new RegExp(
+    `critical: .*localhost:${a.port} keeps leadership.*--force.*second mount`,
+  );
+  await until(() => a.home.run("status"), ({ text }) => critical.test(text));
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+  await expect("after0 before1 run1");
+});
+
+Deno.test("after failed health checks, a failed hook allows neither a restart nor an unforced move", async () => {
+  await using cluster = await clusterWithHooks({
+    settings:
+      'masterd.jobmanager.ready: "exec: test ! -e after-fails"\nmasterd.jobmanager.health-interval: 1 s',
+    sessionTimeout: "20 s",
+  });
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await bothQueued();
+  await a.becomes("leader");
+  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+  await a.says("the previous one may be alive");
+  await until(
+    () => a.home.run("switchover", "--timeout", "5"),
+    ({ text }) => text.includes("has cancelled the switchover"),
+  );
+  await a.home.run("switchover", "--force");
   await expect("before1 run1");
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+});
+
+Deno.test("a leader that fails its host check restarts its command until after-stop succeeds", async () => {
+  await using cluster = await clusterWithHooks({
+    settings: 'masterd.jobmanager.host-check: "exec: test ! -e unfit"',
+    sessionTimeout: "60 s",
+  });
+  const { masters: [a, b], expect, bothQueued } = cluster;
+  a.start();
+  await expect("before0 run0");
+  b.start();
+  await bothQueued();
+  for (const name of ["after-fails", "unfit"]) {
+    await Deno.writeTextFile(`${a.home.homeDir}/${name}`, "");
+  }
+  await a.says("keeping leadership to prevent a second mount");
+  const notes = () => Deno.readTextFile(`${cluster.shared}/notes`);
+  await until(notes, (text) => text.includes("run0"));
+  await Deno.remove(`${a.home.homeDir}/after-fails`);
+  assert.match(
+    await until(notes, (text) => text.includes("run1")),
+    /^(\w+0\n)+after0\nbefore1\nrun1\n$/,
+  );
 });
 
 Deno.test("a command does not start if before-start fails, which after-stop undoes", async () => {
@@ -227,7 +281,7 @@ for (
     a.start([], ...settings.flatMap((line) => ["-D", `masterd.jobmanager.${line}`]));
     await a.becomes("leader");
     assert.match((await a.home.run("program", "restart")).text, /previous one may be alive/);
-    await a.says("keeping leadership because the command may be alive");
+    await a.says(KEEPS);
     await cluster.expect("before0 run0");
   });
 }

@@ -58,7 +58,7 @@ export class TestMaster {
     ]!;
   }
 
-  says(text: string): Promise<unknown> {
+  says(text: string | RegExp): Promise<unknown> {
     return this.process.waitForLine(text);
   }
 

@@ -17,7 +17,9 @@ Program and addresses:
       failing. The command or its resources, such as a mount, may still be active on that host.
     remedy: >-
       Stop the command and release its resources on that host now. The master's log has the output
-      of the hook. The master keeps trying, and returns to the election when it succeeds.
+      of the hook. The master keeps trying, and returns to the election when it succeeds. A leader
+      without a watchdog device keeps leadership until then. `masterd switchover --force` moves it
+      anyway, which risks a second mount and the loss of unsaved files.
   command-untracked:
     meaning: >-
       A master cannot be sure to find and kill all processes of its command. After a crash, one of

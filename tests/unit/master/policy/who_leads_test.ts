@@ -75,7 +75,19 @@ const TWO_FAULTS: Record<string, [Situation, string]> = {
     isSwitchoverStuck: true,
   }, "give-up"],
   "the command fails during a pause": [{ command: CRASHES, isPaused: true }, "stay"],
-  "after-stop fails without ZooKeeper": [{
+  "the command and after-stop fail": [
+    { command: { ...CRASHES, kept: "busy" }, unreleased: "busy" },
+    "stay",
+  ],
+  "after-stop fails, and a restart is refused": [{
+    command: { ...CRASHES, unfinished: "busy" },
+    unreleased: "busy",
+  }, "stay"],
+  "the command and after-stop fail under a watchdog": [
+    { command: { ...CRASHES, kept: "busy" } },
+    "give-up",
+  ],
+  "a process survives without ZooKeeper": [{
     command: { ...CRASHES, unfinished: "busy" },
     cluster: "unreachable",
   }, "give-up"],
