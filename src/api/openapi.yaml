@@ -830,6 +830,9 @@ components:
         cannotLeadAdvice:
           type: string
           description: What to do about cannotLead; absent if this master does not know
+        lacksPriority:
+          type: boolean
+          description: Set if this master could not raise its CPU priority
         isUnlocked:
           type: boolean
           description: Set if this master could not lock its program in memory

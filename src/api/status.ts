@@ -58,6 +58,8 @@ export interface NodeStatus extends UnsavedChanges {
   hasOutdatedUnit?: boolean;
   /** Set if this master could not lock its program in memory. */
   isUnlocked?: boolean;
+  /** Set if this master could not raise its CPU priority. */
+  lacksPriority?: boolean;
   unitMismatch?: UnitMismatch;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;

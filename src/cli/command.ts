@@ -24,6 +24,8 @@ export interface Command {
   permissions: Needs;
   /** The command needs `libc()`, which must be loaded before `ffi` is revoked. */
   usesLibc?: true;
+  /** It must keep deadlines while the host is busy; see os/priority.ts. Needs `usesLibc`. */
+  needsPriority?: true;
   /** Loads the code. Other commands are not loaded, so that masterd starts fast. */
   load: () => Promise<CommandAction>;
 }

@@ -6,6 +6,7 @@ import { OperationError } from "../hosts/errors.ts";
 import { countSuspendedTime } from "../os/boot_clock.ts";
 import { libc, trimMemoryAfterStart } from "../os/libc.ts";
 import { lockProgramAfterStart } from "../os/locked_program.ts";
+import { raisePriority } from "../os/priority.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
 import { COMMANDS, LISTED_COMMANDS } from "./commands.ts";
 import { JSON_OUTPUT } from "./common_options.ts";
@@ -107,6 +108,7 @@ async function runCommand(
     }
     // These would outlive a command that shares its process.
     if (command.usesLibc && context.revoke !== undefined) {
+      if (command.needsPriority) raisePriority();
       countSuspendedTime();
       // A master first has to read from its configuration whether it has a guard.
       if (name !== "jobmanager") lockProgramAfterStart();

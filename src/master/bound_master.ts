@@ -1,6 +1,7 @@
 /** A master whose ports are bound: its role, fitness and status, which it already reports while it starts. */
 import { LatestValue } from "../base/async/latest_value.ts";
 import { isProgramUnlocked } from "../os/locked_program.ts";
+import { lacksPriority } from "../os/priority.ts";
 import { hidesProcesses } from "../os/processes.ts";
 import { ServiceWitness } from "./service_witness.ts";
 import { OwnFitness } from "./policy/own_fitness.ts";
@@ -100,6 +101,7 @@ export class BoundMaster {
       program: programOf(configuration.jobmanager.command),
       virtualIps: configuration.service.virtualIps?.map(nameOf),
       isUnlocked: isProgramUnlocked(),
+      lacksPriority: lacksPriority(),
       lastService: this.witness.lastService,
       hidesProcesses: this.#hidesProcesses,
       execChecks: {

@@ -37,6 +37,7 @@ export interface NodeFacts extends LeaderAddress {
   unitMismatch?: NodeStatus["unitMismatch"];
   unsavedChanges?: UnsavedChanges;
   isUnlocked?: boolean;
+  lacksPriority?: boolean;
   hasOutdatedUnit?: boolean;
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
@@ -115,6 +116,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(isStandbyStarting ? { isStandbyStarting } : {}),
     ...(facts.role.kind === "elected" && isHeld(facts.role.term.leadership) && { isElected: true }),
     ...(facts.isUnlocked && { isUnlocked: true }),
+    ...(facts.lacksPriority && { lacksPriority: true }),
     ...facts.unsavedChanges,
     ...facts.policy,
   };

@@ -210,6 +210,7 @@ const Status = v.object({
   unconfirmedLeader: orAbsent(
     v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),
   ),
+  lacksPriority: orAbsent(v.boolean()),
   isUnlocked: orAbsent(v.boolean()),
   unsavedFiles: orAbsent(v.object({ base: orAbsent(Printable), writer: Printable, epoch: Digits })),
   filesLeftBehind: orAbsent(validItems(Problem, MAX_DETAILS)),

@@ -156,7 +156,8 @@ export const LAST_RULES: readonly Rule[] = [
     advice: (snapshot) =>
       runsNoCommand(snapshot)
         ? ADD_COMMAND
-        : [sharingNote(snapshot), lockingNote(snapshot)].filter(Boolean).join(". ") || undefined,
+        : [sharingNote(snapshot), lockingNote(snapshot), priorityNote(snapshot)].filter(Boolean)
+          .join(". ") || undefined,
   }),
 ];
 
@@ -168,6 +169,15 @@ function lockingNote(snapshot: ClusterSnapshot): string | undefined {
         listed(masters.map(({ name }) => name))
       } cannot lock masterd in memory, so a stalled disk can cause a ` +
       "failover; raise the limit of locked memory (ulimit -l, LimitMEMLOCK=) to 128 MiB before the next start";
+}
+
+function priorityNote(snapshot: ClusterSnapshot): string | undefined {
+  const masters = some(answering(snapshot).filter(({ status }) => status.lacksPriority));
+  return masters &&
+    `${
+        listed(masters.map(({ name }) => name))
+      } cannot raise the CPU priority of masterd, so a very busy program can cause a ` +
+      "failover; use the current system units, or raise the limit (ulimit -e, LimitNICE=) to 40 before the next start";
 }
 
 /** While another master leads, a master that cannot start is as severe as any missing one. */

@@ -7,6 +7,7 @@ import type { Environment } from "../../config/environment.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
 import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 import { connect } from "../../net/connect.ts";
+import { higherPriority } from "../../os/priority.ts";
 import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
 import { OperationError } from "../errors.ts";
 import { APACHE_CONF_OPTION, APACHE_MAIN_CLASS, SHADED_MAIN_CLASS } from "./discovery.ts";
@@ -68,6 +69,7 @@ export async function apacheStart(
     ? [...SHADED_OPTIONS, "-cp", `${flinkDir}/lib/*`, SHADED_MAIN_CLASS]
     : undefined;
   const command = [
+    ...higherPriority(),
     // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
     ...["env", "LC_ALL=C.UTF-8"],
     ...Object.entries(MALLOC_DEFAULTS).map(([name, own]) => `${name}=${environment[name] || own}`),

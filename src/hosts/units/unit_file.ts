@@ -6,6 +6,7 @@ import {
   EXIT_UNUSABLE_FILE,
   EXIT_USAGE,
 } from "../../base/exit_codes.ts";
+import { HIGHEST_NICE, NICE_VARIABLE } from "../../os/priority.ts";
 import { BOOT_TARGETS, type Scope } from "../../os/systemd/boot.ts";
 import { WATCHDOG_SETTINGS } from "../../os/systemd/watchdog_settings.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
@@ -238,6 +239,8 @@ function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
   const uses = (pattern: RegExp) => [confDir, ...paths].some((path) => pattern.test(`${path}/`));
   return [
     `User=${user}`,
+    // The daemon undoes this for its program, which CPUWeight= would include.
+    [`Nice=${HIGHEST_NICE}`, `Environment=${NICE_VARIABLE}=${HIGHEST_NICE}`],
     user !== "root" && `AmbientCapabilities=${capabilities.join(" ")}`,
     // If the device is missing, the master must still start, and report it.
     user !== "root" && device && `ExecStartPre=-+${commandLine(["chown", user, device])}`,

@@ -1,3 +1,4 @@
+import { normalPriority } from "../../os/priority.ts";
 import { trySignal } from "../../os/processes.ts";
 import type { Confinement } from "../launch/confinement.ts";
 import { encodeLaunch, type Launch, launcherCall, launchProblem } from "../launch/launch_script.ts";
@@ -20,11 +21,12 @@ export class GuardedCommand {
   #firstOutput = new Uint8Array();
 
   constructor(workload: Workload, tools: HostTools, confinement: Confinement = {}) {
-    const { argv: [program, ...args], env } = launcherCall(tools, {
+    const { argv, env } = launcherCall(tools, {
       ...confinement,
       cgroup: workload.cgroup,
     });
-    this.#child = new Deno.Command(program, {
+    const [program, ...args] = [...normalPriority(), ...argv];
+    this.#child = new Deno.Command(program!, {
       args,
       env: { ...env, MASTERD_WORKLOAD_ID: workload.id },
       detached: true,

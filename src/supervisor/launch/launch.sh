@@ -14,6 +14,7 @@ exec 2>/dev/null
 if [ -n "$1" ]; then echo $$ >"$1/cgroup.procs"; fi
 shift
 unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
+unset MASTERD_OWN_NICE
 
 # Reads the next string into masterd_text.
 next() {

@@ -5,6 +5,7 @@
 import { resolve } from "node:path";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
+import { NICE_VARIABLE, normalPriority } from "../../os/priority.ts";
 import { mayBeNewer, setLockLimit, trySignal } from "../../os/processes.ts";
 import type { Argv } from "../command_options.ts";
 import { killAtExit } from "./script_killer.ts";
@@ -42,7 +43,7 @@ export interface ScriptOptions {
  * which may be on a dead file server. Without the variables, the script cannot be taken for its daemon.
  */
 const LAUNCHER = "exec 2>&1; unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT " +
-  "MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE; " +
+  `MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE ${NICE_VARIABLE}; ` +
   'cd -- "$1" || exit; shift; exec "$@"';
 /** A process that hangs in a system call survives SIGKILL, and must not hold up the caller. */
 const EXIT_LIMIT_MS = 1000;
@@ -79,7 +80,7 @@ export async function runScript(
 
 function spawn({ argv, environment, cwd = "", input }: Script, id: string): Deno.ChildProcess {
   const child = new Deno.Command("sh", {
-    args: ["-c", LAUNCHER, "masterd-script", resolve(cwd), ...argv],
+    args: ["-c", LAUNCHER, "masterd-script", resolve(cwd), ...normalPriority(), ...argv],
     cwd: "/",
     env: { ...environment, MASTERD_WORKLOAD_ID: id },
     detached: true,

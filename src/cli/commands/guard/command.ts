@@ -25,5 +25,6 @@ export const GUARD: Declaration = {
   ],
   permissions: HOST_ACCESS,
   usesLibc: true,
+  needsPriority: true,
   load: async () => (await import("./guard.ts")).guard,
 };

@@ -31,5 +31,6 @@ export const JOBMANAGER: Declaration = {
   ],
   permissions: { ...HOST_ACCESS, ...STATE_ACCESS },
   usesLibc: true,
+  needsPriority: true,
   load: async () => (await import("./jobmanager.ts")).jobmanager,
 };

@@ -32,5 +32,6 @@ export const RELEASE: Declaration = {
   ],
   permissions: HOST_ACCESS,
   usesLibc: true,
+  needsPriority: true,
   load: async () => (await import("./release.ts")).release,
 };

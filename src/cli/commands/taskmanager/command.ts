@@ -13,5 +13,6 @@ export const TASKMANAGER: Declaration = {
   ],
   permissions: HOST_ACCESS,
   usesLibc: true,
+  needsPriority: true,
   load: async () => (await import("./taskmanager.ts")).taskmanager,
 };

@@ -26,5 +26,6 @@ export const ZOOKEEPER: Declaration = {
   ],
   permissions: { ...HOST_ACCESS, ffi: ["serverSasl"] },
   usesLibc: true,
+  needsPriority: true,
   load: async () => (await import("./zookeeper.ts")).zookeeper,
 };
