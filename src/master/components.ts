@@ -168,6 +168,7 @@ export async function openComponents(
     address: master.address,
     command,
     validation,
+    state,
   });
   return { services, command, validation, virtualIps, watchdog, state, program, heartbeat };
 }

@@ -18,7 +18,7 @@ export interface StandbyFiles {
 
 /** Changes of the saved files that only this host has. */
 export interface UnsavedChanges {
-  /** The leadership that has lost its lease with such changes: the save with which it began, and its writer. */
+  /** The leadership that has crashed or lost its lease with such changes: the save with which it began, and its writer. */
   unsavedFiles?: { base?: string; writer: string; epoch: string };
   /** The paths on this host that have changes without which another master has led. */
   filesLeftBehind?: string[];

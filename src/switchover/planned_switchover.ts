@@ -21,7 +21,7 @@ import { StartError } from "../base/start_error.ts";
 import { checkSwitchover, findFilesProblem } from "./target_check.ts";
 import { MOVE_CAUSES } from "../election/fitness.ts";
 import { hookRetryMs, type SwitchoverCause } from "../election/switchover/documents.ts";
-import { checkProgram, outputOfTarget } from "./program_check.ts";
+import { checkLastSave, checkProgram, outputOfTarget } from "./program_check.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
@@ -82,7 +82,8 @@ export async function planAndSwitchOver(
   const [planning] = await Promise.all([checked, recorded]);
   if (planning.kind !== "plan") return planning;
   let { plan } = planning;
-  const refusal = await checkProgram(zk, plan, { ...options, configuration });
+  const refusal = await checkProgram(zk, plan, { ...options, configuration }) ??
+    await checkLastSave(zk, plan, { ...options, configuration });
   if (refusal) return { kind: "refused", refusal };
   await onPlan(plan);
   if (!isAutomatic || cause === "failback") await markOperation(zk, { zookeeper, logger, signal });

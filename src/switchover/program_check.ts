@@ -9,7 +9,7 @@ import { commandOf } from "../diagnosis/rules/command.ts";
 import { differingNames } from "../diagnosis/rules/drift_rules.ts";
 import { listed } from "../base/text/phrases.ts";
 import { isDefectCause } from "../election/fitness.ts";
-import { askForOutput, validateOn } from "../election/program/inquiries.ts";
+import { askForOutput, readSaveOn, validateOn } from "../election/program/inquiries.ts";
 import { readMasters } from "../election/program/requests.ts";
 import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
 import type { MasterStatus } from "../diagnosis/collect/master_status.ts";
@@ -49,6 +49,19 @@ export async function checkProgram(
   // Anybody may read why a failback was refused.
   const output = cause === "failback" ? undefined : failure?.output;
   return failure && { kind: "invalid", target, problem: failure.message, output };
+}
+
+/** The regular check of a standby can be a minute old, and the command must not be stopped in vain. */
+export async function checkLastSave(
+  zk: ZooKeeper,
+  { target: { participant: target, owner } }: SwitchoverPlan,
+  { configuration, isForced, cause, timeoutMs, signal }: Options & CheckOptions,
+): Promise<SwitchoverRefusal | undefined> {
+  if (configuration.state.files === undefined || isForced || isDefectCause(cause)) return undefined;
+  const options = inquiryOptions(configuration, signal);
+  const master = (await readMasters(zk, options)).all.find((one) => one.owner === owner);
+  const problem = master && await readSaveOn(zk, master, { ...options, timeoutMs });
+  return problem === undefined ? undefined : { kind: "unable", target, problem };
 }
 
 /** Whether the program of a published leader is up. One that cannot be asked is protected as if it were. */

@@ -108,7 +108,7 @@ export class ProgramFollower {
       const validationMs = this.#options.validationMs?.();
       const content = [validationMs, ...replies.map(({ id }) => id)].join();
       if (content === written) return;
-      const record = { hasCommand, validationMs, showsOutput: true, replies };
+      const record = { hasCommand, validationMs, showsOutput: true, readsSave: true, replies };
       await this.#write(zk, encodeRecord(record), signal);
       written = content;
     }, { signal });

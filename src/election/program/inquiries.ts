@@ -1,7 +1,7 @@
 /**
- * What other operations ask of masters around a change: to validate the program's files, to show its output, and to end
- * their cool-downs. Output travels through ZooKeeper, because whoever may write there controls the cluster anyway,
- * whereas the status port may be open to all.
+ * What other operations ask of masters around a change: to validate the program's files, to read the last save, to show
+ * output, and to end their cool-downs. Output travels through ZooKeeper, because whoever may write there controls the
+ * cluster anyway, whereas the status port may be open to all.
  * @module
  */
 import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
@@ -47,6 +47,18 @@ export async function validateOn(
     return [{ participant: master.participant, message, output: reply?.output }];
   }));
   return reports.flat();
+}
+
+/** Returns why the master cannot read the last save of the files now. One of 0.3.0 or earlier is not asked. */
+export async function readSaveOn(
+  zk: ZooKeeper,
+  master: RegisteredMaster,
+  options: InquiryOptions & { timeoutMs: number },
+): Promise<string | undefined> {
+  if (!(await readAbilities(zk, master, options))?.readsSave) return undefined;
+  const reply = await askOne(zk, master, { ...options, action: "read-save" });
+  if (reply === undefined) return "it did not confirm in time that it can read the saved files";
+  return reply.outcome === "done" ? undefined : `it cannot read the saved files: ${reply.message}`;
 }
 
 /** The last lines of the program or of its failed validation; undefined if the master has none, or does not reply. */

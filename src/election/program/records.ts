@@ -27,7 +27,13 @@ export type ProgramStop = Pause;
 export type ProgramRequest = v.InferOutput<typeof ProgramRequest>;
 const ProgramRequest = v.object({
   /** A master does not reply to an action that its version does not know. */
-  action: v.picklist([...PROGRAM_ACTIONS, "validate", "program-output", "validation-output"]),
+  action: v.picklist([
+    ...PROGRAM_ACTIONS,
+    "validate",
+    "program-output",
+    "validation-output",
+    "read-save",
+  ]),
   /** Decimal digits. */
   sessions: v.array(v.string()),
   isForced: Flag,
@@ -56,6 +62,8 @@ const ProgramReplies = v.object({
   validationMs: orAbsent(v.pipe(Count, v.maxValue(2 ** 29))),
   /** Absent before 0.3.0. */
   showsOutput: orAbsent(v.boolean()),
+  /** Whether it knows the action `read-save`. */
+  readsSave: orAbsent(v.boolean()),
   /** The session that was asked tells a master from a former host with its address. */
   replies: validItems(
     v.object({ id: v.string(), session: v.string(), ...ProgramReply.entries }),

@@ -9,6 +9,7 @@ import type { CommandState } from "../../supervisor/command_state.ts";
 import { findSignalTargets } from "../../supervisor/workload/signal_targets.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 import type { Validation } from "./validation.ts";
+import type { StateService } from "../state/state_service.ts";
 
 type Result = Pick<ProgramReply, "outcome" | "message" | "output">;
 type Action = (
@@ -17,6 +18,7 @@ type Action = (
 ) => Promise<Result>;
 
 export interface ActionOptions {
+  state?: Pick<StateService, "verifyLastSave">;
   validation?: Pick<Validation, "test" | "failure">;
   /** The last lines of the command's log. */
   readOutput?: (signal: AbortSignal) => Promise<string[]>;
@@ -87,7 +89,7 @@ const validate: Action = async (_, { validation, signal }) => {
   return { outcome: "refused", message, output: [...failure.output] };
 };
 
-const ACTIONS: Readonly<Record<ProgramRequest["action"], Action>> = {
+const ACTIONS: Readonly<Record<Exclude<ProgramRequest["action"], "read-save">, Action>> = {
   "reload": validated(withOutput(reload)),
   "restart": validated(withOutput(restart)),
   "stop": stop,
@@ -108,6 +110,10 @@ export async function actOn(
   options: ActionOptions,
 ): Promise<ProgramReply> {
   const { action } = request;
+  if (action === "read-save") {
+    await options.state?.verifyLastSave(options.signal);
+    return { ...NOTHING, isLeader: false };
+  }
   if (command === undefined) {
     if (action === "stop") return { ...NOTHING, isLeader: false };
     // A start ends the cool-down of such a master, too.

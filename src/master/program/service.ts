@@ -13,6 +13,7 @@ import { followByEachSession } from "../../election/watch_loop.ts";
 import type { Reloads } from "../../reload/live_configuration.ts";
 import { commandLogFile, readLastLines } from "../../supervisor/command_log.ts";
 import type { Validation } from "./validation.ts";
+import type { StateService } from "../state/state_service.ts";
 
 export interface ProgramServiceOptions {
   configuration: Configuration;
@@ -21,6 +22,7 @@ export interface ProgramServiceOptions {
   address: LeaderAddress;
   command: LeaderCommand | undefined;
   validation: Validation | undefined;
+  state: StateService | undefined;
   logger: Logger;
 }
 
@@ -29,7 +31,7 @@ export class ProgramService extends ProgramFollower {
   readonly run: (signal: AbortSignal) => Promise<void>;
 
   constructor(
-    { configuration: { zookeeper, env }, source, address, command, validation, ...rest }:
+    { configuration: { zookeeper, env }, source, address, command, validation, state, ...rest }:
       ProgramServiceOptions,
   ) {
     const logger = rest.logger.named("program");
@@ -43,7 +45,7 @@ export class ProgramService extends ProgramFollower {
       validationMs: () => command?.settings.validate?.timeoutMs,
       onWanted: (wanted) => command?.switch.set(wanted),
       act: async (request, signal) => {
-        const reply = await actOn(command, request, { validation, readOutput, signal });
+        const reply = await actOn(command, request, { validation, state, readOutput, signal });
         if (request.action === "reload" && reply.outcome === "done") {
           rest.reloads?.drift?.programReloaded();
         }

@@ -18,7 +18,7 @@ import { StateStore } from "../../state/state_store.ts";
 import { fencedStorage } from "../../state/zookeeper_storage.ts";
 import type { Storage } from "../../state/storage/storage.ts";
 import { isFilesEntry } from "../../state/files/archive.ts";
-import { readManifest } from "../../state/files/archive_reader.ts";
+import { readManifest, verifyLastSave } from "../../state/files/archive_reader.ts";
 import { Disks } from "../../state/files/disk.ts";
 import { Handover } from "../../state/files/handover.ts";
 import { LeaderFiles } from "../../state/files/leader_files.ts";
@@ -119,7 +119,8 @@ export class StateService implements AsyncDisposable {
   #isUnavailable = false;
   /** The latest run of the command in this leadership. */
   #run = { startedAt: 0, isRestart: false };
-  #hasLostLease = false;
+  /** A new process that finds unsaved changes assumes that, too: its predecessor may have crashed. */
+  #hasLostLease = true;
   /** Set from a refused takeover until the storage answers. */
   #storageTest: Promise<void> | undefined;
 
@@ -182,6 +183,11 @@ export class StateService implements AsyncDisposable {
   /** Saves the files of this leader now; returns why that has failed. */
   saveFiles(signal: AbortSignal): Promise<string | undefined> | undefined {
     return this.#files?.saveNow(signal);
+  }
+
+  /** Rejects if this master cannot read the last save now. */
+  async verifyLastSave(signal: AbortSignal): Promise<void> {
+    await verifyLastSave(await this.#openReader(signal), { signal });
   }
 
   /** Whether the command got this token for the latest leadership. */

@@ -7,6 +7,7 @@
 import * as v from "valibot";
 import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
+import { Ancestry } from "./ancestry.ts";
 import { FILE_PART_BYTES } from "./options.ts";
 import { StateError } from "../errors.ts";
 import { asObject, parseJson } from "../../base/json_document.ts";
@@ -27,6 +28,7 @@ export interface SavedFile {
 const Details = v.object({
   /** A random ID, which changes whenever the files move to another host. */
   writer: orAbsent(v.string()),
+  ancestry: orAbsent(Ancestry),
   /** The IDs of the local paths that `masterd state save` has read last. They are no longer originals. */
   adopted: orAbsent<readonly string[]>(validItems(NonEmpty)),
   /** Only for display. */

@@ -75,6 +75,22 @@ export async function readSavedFiles(
   ]));
 }
 
+/** Rejects unless the last save, if there is one, can be read now. Keeps none of it in memory. */
+export async function verifyLastSave(
+  reader: StateReader,
+  options: { signal: AbortSignal },
+): Promise<void> {
+  await inParallel(partsOf(await readManifest(reader, options)), PARALLEL_PARTS, async (name) => {
+    try {
+      await collect((await reader.get(name, options)).content);
+    } catch (error) {
+      ignoreDamage(error);
+      // The leader deletes the parts that a newer save has replaced.
+      if (partsOf(await readManifest(reader, options)).has(name)) throw error;
+    }
+  });
+}
+
 /** Joins the parts of an archive as they arrive, so that a large one is not in memory twice. */
 class ArchiveBuffer {
   readonly #early = new Map<number, Uint8Array>();

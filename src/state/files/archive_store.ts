@@ -5,6 +5,7 @@ import { isStateError } from "../errors.ts";
 import { OVERHEAD_BYTES, ZooKeeperStorage } from "../zookeeper_storage.ts";
 import { isStorageError } from "../storage/errors.ts";
 import type { LeaderState } from "../service/leader_state.ts";
+import { nextAncestry } from "./ancestry.ts";
 import {
   encodeManifest,
   generationEntry,
@@ -77,7 +78,8 @@ export class ArchiveStore {
     const missing = partsOf(packed).difference(this.#intact);
     const isSame = isDeepStrictEqual(packed.paths, last?.paths ?? new Map());
     const outage = last?.outage === undefined ? "begun" : isSame ? last.outage : "changed";
-    const next: Manifest = { ...packed, outage: options.isInOutage ? outage : undefined };
+    const ancestry = options.isManual ? undefined : nextAncestry(last?.ancestry, packed.writer);
+    const next: Manifest = { ...packed, ancestry, outage: options.isInOutage ? outage : undefined };
     const isCurrent = isSame &&
       (next.paths.size === 0 || next.writer === last?.writer && next.outage === last?.outage);
     if (isCurrent && missing.size + damaged.size + this.#uncertain.length === 0) return;

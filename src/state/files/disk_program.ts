@@ -140,6 +140,16 @@ export class DiskProgram {
     Deno.renameSync(path, newPath);
   }
 
+  /** Makes a file or directory durable. */
+  sync(path: string): void {
+    const file = Deno.openSync(path);
+    try {
+      file.syncSync();
+    } finally {
+      file.close();
+    }
+  }
+
   remove(path: string): void {
     Deno.removeSync(path, { recursive: true });
   }

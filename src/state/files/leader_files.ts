@@ -55,6 +55,9 @@ const MARK_LIMIT_MS = 3000;
 /** How long the last save and the mark wait for ZooKeeper in failsafe mode. */
 const OUTAGE_LIMIT_MS = 1000;
 const MAX_RETRY_PAUSE_MS = 30_000;
+/** When a save is so late, the host records that it has unsaved changes. */
+const LATE_MS = 3000;
+const LATE_CHECK_MS = 1000;
 const READ_ATTEMPTS = 3;
 const SHRINK_PAUSE_MS = 250;
 
@@ -72,7 +75,10 @@ export class LeaderFiles implements AsyncDisposable {
   #error: string | undefined;
   #hasWarnedOfType = false;
   #backlogTimer: ReturnType<typeof setTimeout> | undefined;
+  /** The fingerprint of each path at the last save of this leadership. */
+  #saved = new Map<string, string>();
   #saving: Promise<void> | undefined;
+  #recording: Promise<void> | undefined;
   /** Resolves when the writes of abandoned saves have ended. */
   #settled: Promise<void> | undefined;
   #hurry = new AbortController();
@@ -136,6 +142,7 @@ export class LeaderFiles implements AsyncDisposable {
       this.#watchBacklog();
       this.#report(takeover.problem);
       this.#saving = takeover.backup.finish(logger).then(() => this.#saveRegularly(started));
+      this.#recording = this.#recordLateChanges(started);
       return { kind: "recovered" };
     } catch (error) {
       if (signal.aborted) return { kind: "interrupted" };
@@ -146,10 +153,14 @@ export class LeaderFiles implements AsyncDisposable {
     }
   }
 
-  /** Brings the next save forward, unless saves fail anyway. Returns why the current files are not saved. */
+  /** Brings the next save forward, unless saves fail anyway. Returns why changes remain unsaved. */
   async saveNow(signal: AbortSignal): Promise<string | undefined> {
     if (this.#started === undefined) return "the files are being restored";
-    if (this.#error !== undefined) return this.#error;
+    const problem = this.#error ?? await this.#hurrySave(signal);
+    return problem && await this.#hasChanges(this.#started, signal) ? problem : undefined;
+  }
+
+  async #hurrySave(signal: AbortSignal): Promise<string | undefined> {
     const now = monotonicNow();
     this.#hurry.abort();
     using ended = new AnySignal([signal, this.#stopping.signal]);
@@ -167,6 +178,7 @@ export class LeaderFiles implements AsyncDisposable {
     this.#stopping.abort();
     clearTimeout(this.#backlogTimer);
     if (this.#started === undefined) return;
+    await this.#recording;
     await this.#saveLast(this.#started);
     this.#settled = this.#started.store.close();
     await writeRecords(this.#options.paths);
@@ -186,6 +198,9 @@ export class LeaderFiles implements AsyncDisposable {
         for (const path of paths) path.setBacklog(undefined);
         return logger.info("files unchanged since the last save");
       }
+      if (changes === "lost-path" && await this.#hasChanges(started)) {
+        for (const path of paths) path.setExposed(true);
+      }
       const isMarked = changes === "unsaved" && await this.#protect(started, explain(error));
       logger.error(
         isMarked
@@ -193,6 +208,34 @@ export class LeaderFiles implements AsyncDisposable {
           : "cannot save the files: another leader gets those of the last save",
         { saveAgeMs: this.status?.saveAgeMs, error: asError(error) },
       );
+    }
+  }
+
+  /** Whether the paths that are not lost have changed since the last save; true in doubt. Can run beside a save. */
+  #hasChanges({ store }: Started, signal?: AbortSignal): Promise<boolean> {
+    return abandonAfter(async (signal) => {
+      for (const path of this.#options.paths) {
+        const isSaved = store.manifest?.paths.has(path.name) ?? false;
+        const files = await path.scanForSave({ isSaved, signal }).catch((error) => {
+          if (!(error instanceof LostPathError)) throw error;
+        });
+        if (files?.length && fingerprint(files) !== this.#saved.get(path.name)) return true;
+      }
+      return false;
+    }, { act: "Listing the files", timeoutMs: MARK_LIMIT_MS, signal }).catch(() => true);
+  }
+
+  /** A crash leaves no time to record unsaved changes. This runs beside the saves, because they may hang. */
+  async #recordLateChanges(started: Started): Promise<void> {
+    const { configuration: { intervalMs }, paths } = this.#options;
+    const { signal } = this.#stopping;
+    const leftMs = (): number => intervalMs + LATE_MS - this.status!.saveAgeMs;
+    const isLate = (): boolean => leftMs() <= 0 && !signal.aborted;
+    while (!signal.aborted) {
+      await sleep(Math.max(leftMs(), LATE_CHECK_MS), signal);
+      if (!isLate() || paths.every((path) => path.hasUnsavedChanges)) continue;
+      if (!await this.#hasChanges(started, signal) || !isLate()) continue;
+      for (const path of paths) path.setExposed(true);
     }
   }
 
@@ -351,7 +394,7 @@ export class LeaderFiles implements AsyncDisposable {
     const damaged = this.#damaged(started);
     const isUsed = !damaged.isDisjointFrom(partsOf(store.manifest).add(MANIFEST_ENTRY));
     if (isUsed) this.#packer.stored(undefined);
-    const { packed, names } = await this.#read(started, signal);
+    const { packed, found } = await this.#read(started, signal);
     const { manifest, parts } = packed;
     const isInOutage = this.#isInOutage(started);
     const isFirst = store.manifest === undefined;
@@ -363,7 +406,9 @@ export class LeaderFiles implements AsyncDisposable {
     this.#packer.stored(packed);
     parts.forEach(discard);
     started.damaged.clear();
+    this.#saved = new Map([...found].map(([name, files]) => [name, fingerprint(files)]));
     for (const path of this.#options.paths) {
+      path.rememberSave(store.manifest);
       path.setBacklog(undefined);
       if (!isInOutage && path.record.restoredIn) path.remember({ restoredIn: undefined });
     }
@@ -373,6 +418,7 @@ export class LeaderFiles implements AsyncDisposable {
       for (const path of this.#options.paths) path.remember({ stateId });
     }
     const { count = 0, bytes = 0 } = manifest;
+    const names = [...found.values()].flat().length;
     const share = Math.max(bytes / maxFileBytes(this.#options.maxTotalBytes), names / MAX_FILES);
     this.#lastSave = { count, bytes, limitPercent: Math.floor(100 * share), startedAt };
   }
@@ -384,7 +430,7 @@ export class LeaderFiles implements AsyncDisposable {
   async #read(
     { store: { manifest: last }, writer }: Started,
     signal: AbortSignal,
-  ): Promise<{ packed: Packed; names: number }> {
+  ): Promise<{ packed: Packed; found: Map<string, LocalFile[]> }> {
     const { configuration: { intervalMs }, paths, owner, disks: { data: disk } } = this.#options;
     const deadline = monotonicNow() + intervalMs / 2;
     for (let attempt = 1;; attempt++) {
@@ -396,7 +442,7 @@ export class LeaderFiles implements AsyncDisposable {
       const all = [...found.values()].flat();
       this.#warnOfType(all);
       const packed = await this.#packer.pack(found, { last, writer, owner, disk, signal });
-      const result = { packed, names: all.length };
+      const result = { packed, found };
       if (this.#stopping.signal.aborted || packed.parts.size === 0) return result;
       if (attempt === 1 && hasShrunk(last, packed.manifest)) {
         await delay(SHRINK_PAUSE_MS, { signal });

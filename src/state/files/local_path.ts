@@ -3,6 +3,7 @@ import { dirname } from "node:path";
 import { abortable } from "../../base/async/abortable.ts";
 import { contains, type FilesConfiguration } from "./options.ts";
 import type { Logger } from "../../base/log/logger.ts";
+import { isRolledBack, positionOf } from "./ancestry.ts";
 import { idOf, type Manifest, type SavedFile, shortHash } from "./archive.ts";
 import type { Disks } from "./disk.ts";
 import type { FileStat } from "./disk_program.ts";
@@ -55,7 +56,7 @@ export async function readRecords(
   paths: readonly LocalPath[],
   signal?: AbortSignal,
 ): Promise<void> {
-  await abortable(Promise.all(paths.map(({ recordFile }) => recordFile.sync())), signal);
+  await abortable(Promise.all(recordFiles(paths).map((file) => file.sync())), signal);
 }
 
 /** Waits until the changes of the records are written, unless their disk fails or hangs. */
@@ -63,7 +64,11 @@ export async function writeRecords(
   paths: readonly LocalPath[],
   signal?: AbortSignal,
 ): Promise<void> {
-  await abortable(Promise.all(paths.map(({ recordFile }) => recordFile.flush())), signal);
+  await abortable(Promise.all(recordFiles(paths).map((file) => file.flush())), signal);
+}
+
+function recordFiles(paths: readonly LocalPath[]): RecordFile[] {
+  return paths.flatMap(({ recordFile, positionFile }) => [recordFile, positionFile]);
 }
 
 /** One configured path on this host. Knows whether its files are newer than the last save, or unrelated. */
@@ -72,6 +77,8 @@ export class LocalPath {
   readonly name: string;
   readonly path: string;
   readonly recordFile: RecordFile;
+  /** Each save replaces it without a sync, so a power loss can empty it. That must not happen to the record. */
+  readonly positionFile: RecordFile;
   readonly #options: LocalPathOptions;
   readonly #ids: PathIds;
   /** The last leadership of this process has left unsaved changes, which are lost if another master leads next. */
@@ -89,11 +96,9 @@ export class LocalPath {
     this.path = path;
     this.#options = options;
     this.#ids = pathIds(path, options.hostId);
-    this.recordFile = new RecordFile(backupDir, {
-      ...options,
-      ids: this.#ids,
-      disk: options.disks.backup,
-    });
+    const file = { ...options, ids: this.#ids, disk: options.disks.backup };
+    this.recordFile = new RecordFile(backupDir, file);
+    this.positionFile = new RecordFile(backupDir, { ...file, prefix: "position" });
   }
 
   get record(): PathRecord {
@@ -124,7 +129,7 @@ export class LocalPath {
     const options = this.#fileOptions(signal);
     const mountPoint = await mountPointOf(this.path, options);
     const directory = directoryId(await options.disk.call("stat", [this.path], options));
-    this.remember({ ...record, mountPoint, atStop: undefined, unsavedEpoch: undefined });
+    this.remember({ unsavedEpoch: undefined, ...record, mountPoint, atStop: undefined });
     this.#isLeftBehind = false;
     this.#seen = { ...size, directory };
   }
@@ -196,6 +201,22 @@ export class LocalPath {
   /** If another master has led, the changes were lost in a failover, and no longer by a stop of this master. */
   noticeSave(last: Manifest | undefined): void {
     this.#isExposed &&= isLatest(this.record, last);
+  }
+
+  /** Call this when the files were saved or restored. */
+  rememberSave(save: Manifest | undefined): void {
+    const position = save?.ancestry && positionOf(save.ancestry);
+    if (position !== this.positionFile.record.position) this.positionFile.update({ position });
+  }
+
+  /** Changes whose save ZooKeeper has lost are unsaved again. An import, which changes the state's ID, is no loss. */
+  noticeRollback(last: Manifest | undefined, stateId: string | undefined): void {
+    const { record } = this;
+    if (isLatest(record, last) || (record.stateId ?? stateId) !== stateId) return;
+    if (!isRolledBack(this.positionFile.record.position, last?.ancestry)) return;
+    this.#options.logger.warn("ZooKeeper has lost a save of these files", { path: this.path });
+    this.remember({ unsavedEpoch: record.epoch });
+    this.rememberSave(undefined);
   }
 
   /** Call this when the master stops. Returns whether it leaves unsaved changes, and records that. */

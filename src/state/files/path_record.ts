@@ -33,13 +33,17 @@ export interface PathRecord extends Lineage {
   saveAtStop?: string;
   /** Present while there are unsaved changes whose loss an operator must learn of. */
   backlog?: "unsaved";
-  /** Equals `epoch` if that leadership has ended with unsaved changes, for which the other masters do not wait. */
+  /** Equals `epoch` while that leadership has changes that the last save lacks, and no mark in ZooKeeper protects. */
   unsavedEpoch?: string;
   /** The backup into which a restore has moved such changes, until an operator deletes it. */
   leftBehindIn?: string;
   /** Present if the files were restored during an outage, and have not been used by a stable service since. */
   restoredIn?: "outage";
+  /** The latest save that the files contain; see ancestry.ts. It has a file of its own. */
+  position?: string;
 }
+
+type Prefix = "path" | "position";
 
 /** The two IDs of a path on this host. */
 export interface PathIds {
@@ -77,6 +81,7 @@ export function isAdopted({ named, owner }: PathIds, adopted: readonly string[] 
  */
 export class RecordFile {
   readonly path: string;
+  readonly #prefix: Prefix;
   readonly #owner: string | undefined;
   readonly #disk: Disk;
   readonly #logger: Logger;
@@ -87,9 +92,15 @@ export class RecordFile {
 
   constructor(
     directory: string,
-    { ids, disk, logger }: { ids: PathIds; disk: Disk; logger: Logger },
+    { prefix = "path", ids, disk, logger }: {
+      prefix?: Prefix;
+      ids: PathIds;
+      disk: Disk;
+      logger: Logger;
+    },
   ) {
-    this.path = fileOf(directory, ids.named);
+    this.#prefix = prefix;
+    this.path = this.#fileOf(directory, ids.named);
     this.#owner = ids.owner;
     this.#disk = disk;
     this.#logger = logger;
@@ -145,7 +156,7 @@ export class RecordFile {
       if (other) {
         await this.#disk.call(
           "rename",
-          [this.path, fileOf(directory, shortHash(other))],
+          [this.path, this.#fileOf(directory, shortHash(other))],
           UNLIMITED,
         );
       }
@@ -159,9 +170,13 @@ export class RecordFile {
   async #replace(record: PathRecord): Promise<void> {
     const draft = `${this.path}.${crypto.randomUUID()}`;
     const content = new TextEncoder().encode(JSON.stringify(record));
+    // A power loss must neither hide a loss of changes, nor bring back one that a save has averted.
+    const isDurable = [record, this.#stored].some((one) => one?.unsavedEpoch ?? one?.leftBehindIn);
     try {
       await this.#disk.call("create", [draft, { content }], UNLIMITED);
+      if (isDurable) await this.#disk.call("sync", [draft], UNLIMITED);
       await this.#disk.call("rename", [draft, this.path], UNLIMITED);
+      if (isDurable) await this.#disk.call("sync", [dirname(this.path)], UNLIMITED);
     } catch (error) {
       // The draft may not exist. The first error is the one to report.
       await this.#disk.call("remove", [draft], UNLIMITED).catch(() => {});
@@ -175,7 +190,9 @@ export class RecordFile {
     if (this.#owner === undefined || record?.owner === this.#owner) return named;
     const directory = dirname(this.path);
     const names = await this.#disk.call("list", [directory], UNLIMITED).catch(() => []);
-    for (const name of names.filter((name) => /^path-\w+\.json$/.test(name))) {
+    for (
+      const name of names.filter((name) => /^(\w+)-\w+\.json$/.exec(name)?.[1] === this.#prefix)
+    ) {
       const path = join(directory, name);
       const record = await this.#read(path);
       if (record?.owner === this.#owner) return { path, record };
@@ -192,8 +209,8 @@ export class RecordFile {
       return undefined;
     }
   }
-}
 
-function fileOf(directory: string, id: string): string {
-  return join(directory, `path-${id}.json`);
+  #fileOf(directory: string, id: string): string {
+    return join(directory, `${this.#prefix}-${id}.json`);
+  }
 }

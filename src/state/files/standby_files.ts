@@ -48,8 +48,13 @@ export async function watchStandbyFiles(
   const check = async (signal: AbortSignal): Promise<StandbyFiles | undefined> => {
     const reader = await openReader(signal);
     last = await readManifest(reader, { signal });
+    const identity = await reader.identity({ signal });
     await readRecords(paths, signal);
-    for (const path of paths) path.noticeSave(last);
+    if (isLeading()) return undefined;
+    for (const path of paths) {
+      path.noticeSave(last);
+      path.noticeRollback(last, identity?.stateId);
+    }
     try {
       return last && await findProblem(paths, last, { reader, originals, disk, signal });
     } catch (error) {

@@ -67,6 +67,7 @@ export async function takeOver(options: TakeoverOptions, signal: AbortSignal): P
     reader.identity({ signal }),
     readRecords(paths, signal),
   ]);
+  for (const path of paths) path.noticeRollback(last, identity?.stateId);
   const isBinding = mark !== undefined && isLatest(mark, last) &&
     !await handover.isInMaintenance(mark.master, { signal });
   const unsaved = isBinding ? mark : undefined;
@@ -104,8 +105,10 @@ export async function takeOver(options: TakeoverOptions, signal: AbortSignal): P
   for (const [path, files] of local) {
     const origin = originOf(path.name, { last, ...lineage });
     const restored = keeps ? undefined : saved.get(path.name);
+    const unsavedEpoch = keeps && path.hasUnsavedChanges ? String(epoch) : undefined;
+    if (!keeps) path.rememberSave(last);
     await path.begin(
-      { ...lineage, origin, host, epoch: String(epoch), stateId: identity?.stateId },
+      { ...lineage, origin, host, epoch: String(epoch), unsavedEpoch, stateId: identity?.stateId },
       { ...restored ? sizeOf(restored) : measure(files), signal },
     );
   }

@@ -3,7 +3,7 @@ import { createLogger } from "../../../src/base/log/logger.ts";
 import { decodeManifest, shortHash } from "../../../src/state/files/archive.ts";
 import { Disks } from "../../../src/state/files/disk.ts";
 import { Handover } from "../../../src/state/files/handover.ts";
-import { LocalPath } from "../../../src/state/files/local_path.ts";
+import { LocalPath, readRecords, writeRecords } from "../../../src/state/files/local_path.ts";
 import { adoptionOf, isAdopted, pathIds } from "../../../src/state/files/path_record.ts";
 import { connect } from "../../../src/zookeeper/mod.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
@@ -34,7 +34,7 @@ async function open(
 ): Promise<LocalPath> {
   const logger = createLogger("files");
   const path = new LocalPath({ name: PATH, path: PATH, backupDir }, { hostId, disks, logger });
-  await path.recordFile.sync();
+  await readRecords([path]);
   return path;
 }
 
@@ -109,5 +109,25 @@ Deno.test("a stored mark of unsaved files is read completely", async () => {
   for (const mark of [UNSAVED, UNSAVED.replace("}", ',"epoch":"7"}')]) {
     await zk.setData(path, new TextEncoder().encode(mark), { signal });
     assert.deepEqual(await handover.unsaved({ signal }), JSON.parse(mark));
+  }
+});
+
+Deno.test("a stored position shows whether a stored manifest descends from it", async () => {
+  const ancestry = ',"ancestry":{"series":"s","number":9,"writers":[["x",3],["y",6]]}}';
+  const manifest = '{"format":1,"paths":{},"origins":{},"writer":"y"' + ancestry;
+  const lost = ["s 6 x", "s 4 z", "s 10 y"];
+  for (const position of [...lost, "s 5 x", "s 9 y", "s 2 z", "other 10 x", "nonsense"]) {
+    await using home = await MasterdHome.create({
+      [NAMED_FILE]: PLACED_RECORD,
+      [NAMED_FILE.replace("path", "position")]: `{"position":"${position}"}`,
+    });
+    using disks = new Disks();
+    const path = await open(home, disks);
+    const last = decodeManifest(new TextEncoder().encode(manifest));
+    path.noticeRollback(last, "imported");
+    assert.ok(!path.hasUnsavedChanges);
+    path.noticeRollback(last, "3c");
+    assert.equal(path.hasUnsavedChanges, lost.includes(position), position);
+    await writeRecords([path]);
   }
 });
