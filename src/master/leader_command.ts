@@ -269,9 +269,10 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** Like `stopForMove()`, for a leader that wants to give up. Until `proceed` is called, it must keep asking. */
-  stopToGiveUp(proceed: Move["proceed"]): boolean {
+  stopToGiveUp(proceed: Move["proceed"], onStop?: () => void): boolean {
     if (!this.#dependsOnHook) return false;
     if (!this.#plannedStop!.isBusy) {
+      onStop?.();
       this.stopForMove({ isForDefect: true, retryMs: DEFECT_RETRY_MS, proceed });
     }
     return true;

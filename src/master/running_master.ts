@@ -49,6 +49,7 @@ export class RunningMaster implements Running {
         ? undefined
         : () => isCommandReady(command?.state.value),
       command,
+      onStopForMove: () => reporters.observer.stopsForMove?.(),
       saveFiles: (signal) => state?.saveFiles(signal),
       retest: (signal) => Promise.all([hostCheck.retest(signal), virtualIps?.retest()]),
       logger: options.logger,

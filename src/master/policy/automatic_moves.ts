@@ -40,6 +40,7 @@ export interface AutomaticMovesOptions {
   /** Absent without a command. */
   isCommandReady?: () => boolean;
   command?: Pick<LeaderCommand, "unreleased" | "stopToGiveUp">;
+  onStopForMove?: () => void;
   /** Saves the files, if any are configured. Returns why that has failed. */
   saveFiles: (signal: AbortSignal) => Promise<string | undefined> | undefined;
   /** Tests the host and its links now. After a fault on all hosts, the target may just have noticed its end first. */
@@ -239,7 +240,8 @@ export class AutomaticMoves {
 
   /** Only a stop of the command shows whether after-stop works. If it fails, `giveUp` is not called. */
   async #afterRelease({ ended }: Term, giveUp: () => void | Promise<void>): Promise<void> {
-    if (!ended.aborted && !this.#options.command?.stopToGiveUp(giveUp)) await giveUp();
+    const { command, onStopForMove } = this.#options;
+    if (!ended.aborted && !command?.stopToGiveUp(giveUp, onStopForMove)) await giveUp();
   }
 
   /** A dead host keeps its place in the queue until its session expires. Returns whether the move is still right. */

@@ -17,7 +17,14 @@ export interface Placed {
 
 type Parts = Pick<
   AutomaticMovesOptions,
-  "role" | "fitness" | "isCommandReady" | "command" | "saveFiles" | "retest" | "logger"
+  | "role"
+  | "fitness"
+  | "isCommandReady"
+  | "command"
+  | "onStopForMove"
+  | "saveFiles"
+  | "retest"
+  | "logger"
 >;
 
 /** Applies the rule for who leads with the configuration of a master. */

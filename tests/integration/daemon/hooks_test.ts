@@ -192,7 +192,7 @@ Deno.test("after failed health checks, a failed hook allows neither a restart no
 
 Deno.test("a leader that fails its host check restarts its command until after-stop succeeds", async () => {
   await using cluster = await clusterWithHooks({
-    settings: 'masterd.jobmanager.host-check: "exec: test ! -e unfit"',
+    settings: 'masterd.jobmanager.check: "exec: test ! -e unfit"',
     sessionTimeout: "60 s",
   });
   const { masters: [a, b], expect, bothQueued } = cluster;
