@@ -138,7 +138,7 @@ paths:
                 }
                 force: {
                   type: boolean,
-                  description: "Accepts the loss of unsaved files and a failed after-stop hook, like `masterd switchover --force`",
+                  description: "Accepts the loss of unsaved files and a second mount if after-stop fails, like `masterd switchover --force`",
                 }
                 validate: { type: boolean, description: "`false` is like `--no-validate`" }
       responses:

@@ -17,6 +17,7 @@ import { checkInstallation, daemonCommand, type Operation } from "./installation
 import { isInMaintenance } from "./maintenance.ts";
 import type { HostFailure } from "./ssh.ts";
 import { scriptPath } from "../os/own_program.ts";
+import { FORCE_RISKS } from "../base/text/force_risks.ts";
 
 /** How daemons are restarted on their hosts. */
 export interface Restarter {
@@ -166,7 +167,8 @@ export class RollingRestart {
     if (this.#inService(this.#options.masters).length < 2) {
       const others = this.#options.masters.length > 1 ? " that is not in maintenance" : "";
       throw new OperationError(
-        `There is only one master${others}, so the cluster has no leader while it restarts. Use --force to restart it.`,
+        `There is only one master${others}, so the cluster has no leader while it restarts. ` +
+          `Use --force to restart it, which also risks ${FORCE_RISKS}.`,
       );
     }
     // The restart may be the repair, and would end them anyway.
@@ -174,19 +176,21 @@ export class RollingRestart {
     this.#rejectProblems(
       await this.#options.cluster.problems(),
       "The cluster is not healthy. Fix it first (masterd doctor says how; masterd start-cluster starts stopped daemons), " +
-        "or risk an outage with --force.",
+        `or use --force, which risks an outage, ${FORCE_RISKS}.`,
     );
   }
 
   async #checkServers(servers: readonly ServerDaemon[]): Promise<void> {
     if (servers.length < 2) {
       throw new OperationError(
-        "There is only one ZooKeeper server, so ZooKeeper is down while it restarts. Use --force to restart it.",
+        "There is only one ZooKeeper server, so ZooKeeper is down while it restarts. " +
+          `Use --force to restart it, which also risks ${FORCE_RISKS}.`,
       );
     }
     this.#rejectProblems(
       ensembleProblems(await this.#options.cluster.ensemble(), servers),
-      "Not all ZooKeeper servers are serving. Fix this first (masterd start-zookeeper-quorum), or use --force.",
+      "Not all ZooKeeper servers are serving. Fix this first (masterd start-zookeeper-quorum), " +
+        `or use --force, which risks an outage, ${FORCE_RISKS}.`,
     );
   }
 

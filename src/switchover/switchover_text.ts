@@ -5,6 +5,7 @@ import { CONFIRMATION_LIMIT_MS } from "../election/switchover/documents.ts";
 import type { FailureReason } from "../election/switchover/switch_over.ts";
 import { isOldLeader, type SwitchoverRefusal } from "../election/switchover/plan.ts";
 import type { PlannedSwitchover } from "./planned_switchover.ts";
+import { FORCE_RISKS } from "../base/text/force_risks.ts";
 
 /** The result of a switchover on one line. */
 export function switchoverText(result: PlannedSwitchover, timeoutMs: number): string {
@@ -31,7 +32,7 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
       if (result.hold?.isCancelled) {
         return `${result.plan.from.participant} has cancelled the switchover and restarts its command: ` +
           `${result.hold.problem}; ${consequence(result)}. ` +
-          "Fix this first, or hand over anyway with `masterd switchover --force`";
+          `Fix this first, or hand over anyway with \`masterd switchover --force\`, which risks ${FORCE_RISKS}`;
       }
       const what = failure(result.why, result.plan.target.participant, timeoutMs);
       return [what, result.hold?.problem, consequence(result), result.filesProblem].filter(Boolean)
@@ -92,7 +93,7 @@ function refusalMessage(refusal: SwitchoverRefusal): string {
       return `${refusal.participant} is before ${refusal.target} in the queue, ` +
         "and is not masterd: it cannot give up its place";
     case "files":
-      return `${refusal.problem}. Fix this first, or accept the loss of files with \`masterd switchover --force\``;
+      return `${refusal.problem}. Fix this first, or use \`masterd switchover --force\`, which risks ${FORCE_RISKS}`;
     case "unable":
       return `${refusal.target} ${
         refusal.isImpaired ? "is impaired" : "cannot lead"

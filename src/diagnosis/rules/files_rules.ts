@@ -3,6 +3,7 @@ import type { StandbyFiles } from "../../state/status.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { answering, type ClusterSnapshot, reportedLeaders } from "../snapshot.ts";
 import { type Rule, rule, some } from "./finding.ts";
+import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 
 type Master = { name: string; status: MasterStatus };
 
@@ -47,6 +48,7 @@ export const FILES_LEFT_BEHIND: Rule = rule({
       listed(places)
     }`,
   advice: () =>
+    "They were never saved, or ZooKeeper has lost their save. " +
     "Copy what you need from there, and then move these files away. Run doctor again just before that: " +
     "when that master takes over, it puts them into a backup, and the service uses their former place",
 });
@@ -78,7 +80,8 @@ export const FILES_RULES: readonly Rule[] = [
   ),
   standbyRule(
     "unlisted",
-    "List the same paths on all masters. To discard the saved files of this path, run `masterd switchover --force`",
+    "List the same paths on all masters. To discard the saved files of this path, run `masterd switchover --force`, " +
+      `which also risks ${FORCE_RISKS}`,
   ),
   rule({
     name: "files-near-limit",

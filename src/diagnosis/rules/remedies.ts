@@ -19,7 +19,7 @@ export function restartCommands(snapshot: ClusterSnapshot): string {
     ? movingCommand("rolling-restart", snapshot)
     : `${
       movingCommand("rolling-restart --force", snapshot)
-    }, which interrupts the service because there is no standby`;
+    }, which interrupts the service because there is no standby, and risks the loss of unsaved files`;
 }
 
 /** The commands that restart server N on its host. Flink's script of the same name does not know masterd's servers. */

@@ -225,7 +225,7 @@ function lastResort(snapshot: ClusterSnapshot): string {
   if (survivor === undefined || others.length > 0 || survivor.status.role === "leader") return "";
   if (survivor.status.refusesTakeover || survivor.status.connection.kind === "connected") return "";
   return ". The last resort, if all other masters are stopped, is `masterd takeover --force` " +
-    `on ${survivor.host}; read its --help`;
+    `on ${survivor.host}, which risks a second copy and mount; read its --help`;
 }
 
 function withoutQuorum({ election, servers = [] }: ClusterSnapshot) {

@@ -4,6 +4,7 @@ import { inCluster, type Operation, requireInstallation } from "../installation.
 import { runShell } from "../ssh.ts";
 import type { Target } from "./deployment.ts";
 import { StepError } from "./shell_session.ts";
+import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 
 interface CheckOptions extends Operation {
   stagedDir: string;
@@ -42,9 +43,12 @@ export async function checkTargetVersion(
   if (ignored.length === 0) return;
   const fact = `That version ignores settings that are in use: ${ignored.join(", ")}.`;
   if (isForced) return warn(`[WARN] ${fact}`);
-  throw new OperationError(`${fact} Remove them, or turn them off with --force.`, {
-    exitCode: EXIT_CONFIGURATION,
-  });
+  throw new OperationError(
+    `${fact} Remove them, or turn them off with --force, which in the restart also risks ${FORCE_RISKS}.`,
+    {
+      exitCode: EXIT_CONFIGURATION,
+    },
+  );
 }
 
 /** The keys that are set and have an effect in one output of `check-config`, but not in the other. */

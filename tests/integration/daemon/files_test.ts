@@ -118,7 +118,10 @@ Deno.test("newer files are not replaced without the operator's decision", async 
     await a.sh("truncate -s 17M data/log");
     await a.until(({ state }) => state?.lastError);
     const words = `maintenance on localhost:${a.port}`;
-    assert.match(await a.cli(words, 1), /Cannot save the files.*--force.*not saved are lost/);
+    assert.match(
+      await a.cli(words, 1),
+      /Cannot save the files.*--force.*unsaved files.*second mount/,
+    );
     assert.match(await a.cli(`${words} --force`), new RegExp(`localhost:${b.port} leads`));
     assert.equal(await b.sh("cat data/*"), "old");
   });

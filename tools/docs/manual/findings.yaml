@@ -337,7 +337,8 @@ Failsafe mode:
     remedy: >-
       Start or reconnect one of those masters on its original host. If that is impossible, make sure
       that the former leader is powered off, and then run `masterd reset-failsafe --force`. If it is
-      only cut off, this [runs the command twice](failsafe.md#when-an-operator-is-needed).
+      only cut off, this [runs the command twice](failsafe.md#when-an-operator-is-needed), with a
+      second mount. Its unsaved files are left behind.
 
 ZooKeeper:
   connection-limit:
@@ -427,7 +428,8 @@ ZooKeeper:
 State and saved files:
   files-left-behind:
     meaning: >-
-      A former leader has changes of its files that were never saved, and the service has continued
+      A former leader has changes of its files that were never saved, or whose save ZooKeeper has
+      lost. The service has continued
       on another host [without them](files.md#changes-that-were-left-behind).
     remedy: >-
       Copy what you need from the paths that the finding names, and then move those files away. Run
@@ -454,7 +456,8 @@ State and saved files:
       that path.
     remedy: >-
       List the same paths on all masters. If you want to discard the saved files of that path, run
-      `masterd switchover --force`.
+      `masterd switchover --force`. That also risks the loss of unsaved files, and a second mount if
+      `after-stop` fails.
   files-unrestorable:
     meaning: >-
       A standby could not restore the [saved files](files.md), for example because it may not write

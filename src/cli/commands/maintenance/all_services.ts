@@ -30,6 +30,7 @@ import {
   warnOfQuorum,
 } from "./one_service.ts";
 import { checkProgram } from "../../../switchover/program_check.ts";
+import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
 
 const STATUS_LIMIT_MS = 3000;
 
@@ -54,7 +55,7 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
     }
     if (obstacles.length > 0) {
       const force = `. With --force, ${name} stops leading even if no other master takes over, ` +
-        "and changes to files that are not saved are lost";
+        `which also risks ${FORCE_RISKS}`;
       const message = `nothing was changed: ${obstacles.join("; ")}${helpsForce ? force : ""}`;
       return { outcome: "refused", message };
     }

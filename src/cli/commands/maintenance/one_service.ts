@@ -21,6 +21,7 @@ import { currentUser } from "../../../os/user_name.ts";
 import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";
+import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
 
 const SERVER_LIMIT_MS = 3000;
 
@@ -127,13 +128,11 @@ export async function enter(
 }
 
 async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request): Promise<Result> {
-  const { name, configuration } = request;
+  const { name } = request;
   const outcome = await enter(zk, state, request);
   if (outcome.kind === "refused") {
-    const loss = configuration.state.files
-      ? ", and changes to files that are not saved are lost"
-      : "";
-    const force = `. With --force, it stops leading even if no other master takes over${loss}`;
+    const force =
+      `. With --force, it stops leading even if no other master takes over, which also risks ${FORCE_RISKS}`;
     const message = `${name} is not in maintenance: ${outcome.problem}` +
       (outcome.ignoresForce ? "" : force);
     return { outcome: "refused", message };

@@ -63,7 +63,9 @@ export const RESET_FAILSAFE: Declaration = {
     "  78  invalid configuration",
   ],
   options: {
-    "force": flag("Confirms that the last leader does not run"),
+    "force": flag(
+      "Confirms that the last leader does not run; risks a second mount and the loss of its unsaved files",
+    ),
     ...COMMON,
   },
   examples: [["reset-failsafe --force", "Let a new master lead after the loss of all others"]],

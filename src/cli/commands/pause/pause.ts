@@ -87,7 +87,8 @@ export async function resetFailsafe(context: CommandContext): Promise<number> {
         `masterd: ${
           printable(outcome.leader)
         } may still lead, and then removes dead members itself; ` +
-          "if you are sure that it is stopped, add --force",
+          "if you are sure that it is stopped, add --force, which risks the loss of its unsaved files, " +
+          "and a second copy and mount if it still runs",
       );
       return EXIT_FAILED;
     }

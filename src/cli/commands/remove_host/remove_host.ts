@@ -23,6 +23,7 @@ import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { parseHostOperand, runOperation } from "../../host_operation.ts";
 import { warnOfOtherLeaders } from "../maintenance/find_services.ts";
 import { enter, leaderText, type Request } from "../maintenance/one_service.ts";
+import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
 
 /** Removes a host. Each step can be repeated, and a maintenance bars the host until all have succeeded. */
 export async function removeHost(context: CommandContext): Promise<number> {
@@ -92,7 +93,7 @@ async function bar(zk: ZooKeeper, request: Request): Promise<void> {
   if (outcome.ignoresForce) throw new OperationError(printable(refusal));
   throw new OperationError(printable(
     `${refusal} With --force, it is removed even if no other ` +
-      "master takes over, and changes to files that are not saved are lost.",
+      `master takes over, which also risks ${FORCE_RISKS}.`,
   ));
 }
 

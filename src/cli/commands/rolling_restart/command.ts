@@ -17,7 +17,7 @@ export const ROLLING_RESTART: Declaration = {
   options: {
     "zookeeper": flag("Restarts the ZooKeeper servers first"),
     "force": flag(
-      "Restarts an unhealthy cluster, without its unreachable daemons; may lose unsaved files, and ignores a failed after-stop hook",
+      "Restarts an unhealthy cluster, without its unreachable daemons; may lose unsaved files, and risks a second mount if after-stop fails",
     ),
     ...NO_VALIDATE,
     ...COMMON,

@@ -39,7 +39,7 @@ export async function exclusiveAccess(
     throw new StartError(
       `Cannot ${act} while masters are running: ${shortText(record.leader)} may still lead in ` +
         "failsafe mode. Make sure that it is stopped or powered off, then run " +
-        "`masterd reset-failsafe --force`",
+        "`masterd reset-failsafe --force`, which risks the loss of its unsaved files, and a second mount if it still runs",
     );
   }
   await recordAction(zk, `state ${command}`, { zookeeper, detail, signal });

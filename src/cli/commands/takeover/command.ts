@@ -23,7 +23,7 @@ export const TAKEOVER: Declaration = {
     "  78  invalid configuration",
   ],
   options: {
-    "force": flag("Confirms that all other masters are stopped"),
+    "force": flag("Confirms that all other masters are stopped; risks a second copy and mount"),
     "timeout": text("SECONDS", "Time to wait for the service (default: 120)"),
     ...REPORTING,
   },

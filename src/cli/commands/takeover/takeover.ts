@@ -54,7 +54,7 @@ interface Attempt {
 
 const DEFAULT_TIMEOUT_MS = 120_000;
 const RISK = "Two copies run if another master is only cut off, or if one returns and gets no " +
-  "answer from this one within a second";
+  "answer from this one within a second. With a shared disk, that is a second mount";
 
 /** Lets the master of this host lead without ZooKeeper, and waits until it serves. */
 export async function takeover(context: CommandContext): Promise<number> {

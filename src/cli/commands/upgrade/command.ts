@@ -23,7 +23,7 @@ export const UPGRADE: Declaration = {
   options: {
     "zookeeper": flag("Also restarts the ZooKeeper servers"),
     "force": flag(
-      "Accepts ignored keys, a failed after-stop hook, an unhealthy cluster or a single master; may lose unsaved files",
+      "Accepts ignored keys, a second mount if after-stop fails, an unhealthy cluster or a single master; may lose unsaved files",
     ),
     "no-restart": flag("Only replaces the files"),
     ...NO_VALIDATE,
