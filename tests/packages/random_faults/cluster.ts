@@ -141,7 +141,15 @@ export class Cluster implements Situation {
       host,
       user: this.user,
     });
-    return output.startsWith("{") ? JSON.parse(output) : undefined;
+    const status = output.startsWith("{") ? JSON.parse(output) : undefined;
+    this.recordLeftBehind(host, status);
+    return status;
+  }
+
+  /** The verdict shows only the worst finding, so the report is taken from the master that has the files. */
+  recordLeftBehind(host: number, status: MasterStatus | undefined): void {
+    const isReported = status?.filesLeftBehind || status?.stateAccess?.files?.kind === "originals";
+    if (isReported) this.record.add("leftBehind", { host });
   }
 
   /** Follows the advice of the warnings that outlast their fault. */

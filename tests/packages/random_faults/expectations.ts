@@ -21,10 +21,25 @@ export async function expectService(cluster: Cluster): Promise<void> {
     "service",
     0,
     async () =>
-      await within(serviceMs, isServed) ||
+      await within(
+        serviceMs,
+        async () => await isServed() || await protectsMount(cluster, since),
+      ) ||
       ((await skipDamping(cluster) || await resetFailsafe(cluster)) &&
         await within(serviceMs, isServed)),
   );
+}
+
+/** Whether the leader stays because it cannot unmount. Unless its command is ready, the status must say so. */
+async function protectsMount(cluster: Cluster, since: number): Promise<boolean> {
+  const { record } = cluster;
+  const host = record.last("mounts")?.hosts.at(-1);
+  if (host === undefined || !has(cluster, ["failing_hook"], host)) return false;
+  if (has(cluster, ["failing_check"], host) && await isLeader(host)) return true;
+  return has(cluster, ["failing_command", "unplug_clients", "late_mount"], host) &&
+    record.between("status", since, Infinity).some(({ severity, sentence }) =>
+      severity === "critical" && sentence.includes(`host${host}:8081 keeps leadership`)
+    );
 }
 
 /** If status has no finding although it had time to notice the last step, a switchover must work. */

@@ -19,7 +19,7 @@ interface ClusterReply {
 
 /** Observes until the signal is aborted. */
 export async function observe(cluster: Cluster, signal: AbortSignal): Promise<void> {
-  const { masters, hasAddress, hasCommand, hasHooks } = cluster.setup;
+  const { masters, hasAddress, hasCommand, hasHooks, hasFiles } = cluster.setup;
   const every = async (intervalMs: number, look: () => unknown): Promise<void> => {
     while (!signal.aborted) await Promise.all([look(), sleep(intervalMs)]);
   };
@@ -28,6 +28,7 @@ export async function observe(cluster: Cluster, signal: AbortSignal): Promise<vo
   await Promise.all([
     ...addresses.map((address) => every(200, client(cluster, address))),
     ...masters.map((host) => every(2000, () => readStatus(cluster, host, knownHistory))),
+    ...hasFiles ? masters.map((host) => every(2000, () => readFiles(cluster, host))) : [],
     hasCommand && every(1000, () => write(cluster)),
     hasCommand && every(500, () => readStarts(cluster)),
     hasAddress && every(100, () => findHolders(cluster)),
@@ -124,6 +125,10 @@ async function readStatus({ record }: Cluster, host: number, known: Set<string>)
     if (!known.has(version)) record.add("leadership", leadershipOf(past));
     known.add(version);
   }
+}
+
+async function readFiles(cluster: Cluster, host: number): Promise<void> {
+  cluster.recordLeftBehind(host, await get(`${addressOf(host)}:8081/api/v1/status`, 3000));
 }
 
 function leadershipOf(past: PastLeadership): Facts["leadership"] {

@@ -64,6 +64,8 @@ export interface Facts {
   holders: { hosts: number[] };
   /** These hosts have the shared disk until the next such entry, in the order in which they got it. */
   mounts: { hosts: number[] };
+  /** The master of this host reports files without which the service has continued. */
+  leftBehind: { host: number };
   /** `defects`: what an inspection of the hosts has found afterwards. */
   operation: {
     command: string;

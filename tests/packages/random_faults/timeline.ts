@@ -6,7 +6,7 @@ export type Span = readonly [from: number, to: number];
 export type Breaches = Iterable<[at: number, text: string]>;
 
 /** Files are saved within this time while writes of the state succeed. */
-const SAVE_MS = 8000;
+export const SAVE_MS = 8000;
 /** The client writes once a second. */
 const WRITES_PER_SAVE = 7;
 
@@ -43,13 +43,16 @@ export class Timeline {
     return missing.length < 2 && !missing.includes(host);
   }
 
-  /** Whether a fault, a stop or `--force` can have ended the leadership of this host. One crash of the command cannot. */
+  /** Whether a lost lease, the end of the daemon or `--force` can have ended the leadership of this host. */
   wasOusted(host: number, span: Span): boolean {
-    const own = FAULTS.filter((name) => name !== "failing_hook" && name !== "crash_command");
-    return !this.hadZooKeeper(host, span) || this.had([...own, "restart_daemon"], span, host) ||
-      this.#record.all("operation").some(({ from, to, command }) =>
-        from <= span[1] && to >= span[0] && command.includes("--force")
-      );
+    return !this.hadZooKeeper(host, span) || this.had(["crash", "restart_daemon"], span, host) ||
+      this.wasForced(span);
+  }
+
+  wasForced(span: Span): boolean {
+    return this.#record.all("operation").some(({ from, to, command }) =>
+      from <= span[1] && to >= span[0] && command.includes("--force")
+    );
   }
 
   /** The times in which the client was certainly not served. A restart between two of its requests has the length 0. */
