@@ -21,6 +21,8 @@ main() {
       /usr/sbin/keepalived=keepalived /usr/sbin/sshd=openssh-server ssh=openssh-client
     exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/cluster/$1/run.ts" "${@:2}"
   fi
+  # Masters keep a nice value other than 0, and so do not starve the test, which forwards their traffic.
+  (($(nice) != 0)) || renice -n 1 -p $$ >/dev/null
   exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/faults/run.ts" "$@"
 }
 

@@ -15,7 +15,7 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user single_binary faults dead_disks stalled_disk floating_ip systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout
+  (($# > 0)) || set -- tarball deb user single_binary faults dead_disks stalled_disk floating_ip systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout peak_load
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"

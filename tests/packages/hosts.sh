@@ -9,6 +9,8 @@ hosts_dir="$(mktemp -d)"
 cgroups="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-hosts-$$"
 readonly hosts_dir cgroups
 machines=()
+# A further cgroup for each machine that needs one.
+cpu_groups=()
 
 create_network() {
   mkdir -p /run/netns
@@ -49,7 +51,8 @@ boot() { # N...
     ip link add "port${n}" master switch up type veth peer eth0 address "02:00:00:00:00:0${host}" netns "host${n}"
     ip -n "host${n}" address add "10.77.0.${host}/24" dev eth0
     ip -n "host${n}" link set eth0 up
-    (echo "${BASHPID}" >"${cgroups}/${n}/cgroup.procs" && exec nsenter "--net=/run/netns/host${n}" \
+    (echo "${BASHPID}" >"${cgroups}/${n}/cgroup.procs" &&
+      echo "${BASHPID}" >"${cpu_groups[n]:-${cgroups}/${n}}/cgroup.procs" && exec nsenter "--net=/run/netns/host${n}" \
       unshare --pid --fork --kill-child --mount --uts --ipc --cgroup \
       tests/packages/boot.sh "${hosts_dir}/${n}/root" multi-user.target) &>"${hosts_dir}/${n}/console" &
     machines[n]=$!
@@ -71,6 +74,7 @@ power_off() { # N...
   for n; do
     unset 'machines[n]'
     wait_for 60 find "${cgroups}/${n}" -type d -delete 2>/dev/null
+    [[ -z "${cpu_groups[n]:-}" ]] || wait_for 60 find "${cpu_groups[n]}" -mindepth 1 -type d -delete 2>/dev/null
     ip netns delete "host${n}"
   done
 }

@@ -10,6 +10,21 @@ cd -- "${tools}/.."
 # shellcheck source=tools/test/stages.sh
 source "${tools}/test/stages.sh"
 
+failed_seed_stages() {
+  local seed
+  while read -r seed; do
+    SEED="${seed}" STEPS=30 stage "random faults, seed ${seed}" tests/packages/cluster.sh faults
+  done < <(grep -v '^#' tests/packages/random_faults/failed_seeds.txt)
+}
+
+# The tests that must not run beside other clusters, whose daemons have the same priority, must withstand a busy program.
+busy_stages() {
+  local busy="${tools}/test/busy.sh"
+  stage "peak load under the units" tests/packages/cluster.sh peak_load
+  stage "short sessions beside busy loops" "${busy}" "${faults}" brief partition state --timeouts 2
+  stage "loss of ZooKeeper beside busy loops" "${busy}" "${faults}" hosts standby+zk quorum
+}
+
 main() {
   local rounds=() hours=25 steps=8 archive=.cache/quick-starts/zookeeper.jsa
   if [[ "${1:-}" == --soak ]]; then
@@ -17,6 +32,8 @@ main() {
     MASTERD_TEST_FULL=1 stage "all tests on both kinds of server" "${tools}/test/suite.sh"
     MASTERD_TEST_FULL=1 stage "other clients" "${tools}/test/interop.sh"
     stage "load" "${faults}" hosts load
+    busy_stages
+    failed_seed_stages
   fi
   stage "all rounds and variants" "${tools}/test/suite.sh" --campaigns
   [[ ! -e "${archive}" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${PWD}/${archive}"

@@ -224,6 +224,8 @@ readonly disk_faults="${quorum_tests}/storage_faults_test.ts,${quorum_tests}/dur
 
 main() {
   forget_settings
+  # Daemons keep a nice value other than 0. Otherwise those of root would raise their priority, and starve the tests.
+  (($(nice) != 0)) || renice -n 1 -p $$ >/dev/null
   # More jobs than cores, because tests wait more than they compute.
   export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 4))}"
   case "${1:-}" in

@@ -55,21 +55,19 @@ async function loseHost(
   cluster: InitCluster,
   master: "leader" | "standby",
   server: "leader" | "follower",
-  attempts = 3,
 ): Promise<Observation> {
-  if (attempts === 0) throw new Error("The roles of the hosts keep changing without a fault");
-  const repeat = () => loseHost(cluster, master, server, attempts - 1);
   const serverLeader = await cluster.whole();
   const followers = cluster.hosts.filter((host) => host !== serverLeader);
   const follower = followers[Math.floor(Math.random() * followers.length)]!;
   const victim = server === "leader" ? serverLeader : follower;
-  await cluster.moveLeader(master === "leader" ? victim : follower);
+  const leader = master === "leader" ? victim : follower;
+  await cluster.moveLeader(leader);
   await settle();
-  if (await cluster.whole() !== serverLeader) return await repeat();
-  // The loss of a host that no longer leads would count as a failover without any delay.
-  if (master === "leader" && await cluster.leader() !== victim) {
-    console.log(`${victim.name} has lost leadership before the fault; the round is repeated`);
-    return await repeat();
+  if (await cluster.whole() !== serverLeader) {
+    throw new Error("ZooKeeper's leader has changed without a fault");
+  }
+  if (await cluster.leader() !== leader) {
+    throw new Error(`${leader.name} has lost leadership without a fault`);
   }
   return await cluster.observe(async () => {
     await victim.isolate();
