@@ -64,8 +64,8 @@ export const FAILSAFE_UNCONFIRMED: Rule = rule({
       formerHost(leader, snapshot)
     } may still lead in failsafe mode, ` +
     "and no master that it knew is connected. If it is powered off, run " +
-    "`masterd reset-failsafe --force`; if it is only cut off, that runs the command twice, " +
-    "with a second mount. Its unsaved files are left behind",
+    "`masterd reset-failsafe --force`; if it is only cut off, that loses its unsaved files, " +
+    "causes a second mount, and runs the command twice",
   advice: ({ leader, members }) =>
     "Without that risk: start or reconnect one of the masters that it knew, on its original host " +
     `(${[leader, ...members].join(", ")})`,

@@ -60,6 +60,8 @@ for (const [how, [words, own, inherited]] of Object.entries(STARTS)) {
     assert.deepEqual(notes, new Set(Object.keys(SCRIPTS).map((key) => `${key} ${inherited}`)));
     if (!lacksPriority) return;
     b.start();
-    assert.match((await doctorFinds(a, "well")).verdict.advice!, /cannot raise the CPU priority/);
+    // With the short ticks of the fixture, doctor would warn of the long session.
+    const { verdict } = await doctorFinds(a, "well", "-D", "masterd.zookeeper.tick-time=3 s");
+    assert.match(verdict.advice!, /cannot raise the CPU priority/);
   });
 }

@@ -10,6 +10,7 @@ import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { ENVIRONMENT_VARIABLES } from "../../../src/config/environment.ts";
 import { leaseBudget } from "../../../src/election/lease.ts";
 import { UNIT_NAMES, UnitFile } from "./unit_file.ts";
+import { NICE_VARIABLE } from "../../../src/os/priority.ts";
 
 const CONF_DIR = new URL("../../../conf", import.meta.url).pathname;
 const MASTER = "masterd-jobmanager@.service";
@@ -75,7 +76,8 @@ for (const name of UNIT_NAMES) {
 for (const name of [MASTER, "masterd-taskmanager.service"] as const) {
   Deno.test(`${name} sets variables that masterd reads, to directories that it may write`, async () => {
     const unit = await UnitFile.read(name);
-    const known: readonly string[] = ENVIRONMENT_VARIABLES;
+    const known: readonly string[] = [...ENVIRONMENT_VARIABLES, NICE_VARIABLE];
+    assert.equal(unit.environment[NICE_VARIABLE], unit.one("Nice"));
     for (const variable of Object.keys(unit.environment)) assert.ok(known.includes(variable));
     const { MASTERD_SESSION_FILE, FLINK_PID_DIR, FLINK_LOG_DIR } = unit.environment;
     const runtime = `%t/${unit.one("RuntimeDirectory")}`;
