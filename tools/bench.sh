@@ -19,6 +19,11 @@ install_clients() {
 }
 
 main() {
+  if [[ "${1:-}" == units ]]; then
+    cd -- "${tools}/.."
+    for package in postgresql-15 pacemaker pacemaker-cli-utils; do tests/packages/image.sh "${package}"; done
+    exec unshare --net --mount bench/units.sh "${@:2}"
+  fi
   "${tools}/zookeeper.sh" ensure
   "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl /usr/sbin/keepalived=keepalived
   [[ "${1:-}" == @(lost-host|footprint|versions|workers|storage) ]] || install_clients

@@ -12,7 +12,7 @@ main() {
       mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
     (cd -- "${tools}/.." && tests/watchdog/image.sh)
     [[ "$1" != bond ]] || exec unshare --net "${tools}/../tests/watchdog/bond.sh"
-    exec unshare --net "${tools}/../tests/watchdog/run.sh"
+    exec unshare --net "${tools}/../tests/watchdog/run.sh" "${@:2}"
   fi
   "${tools}/apt.sh" perl=perl-base setpriv=util-linux
   "${tools}/zookeeper.sh" ensure

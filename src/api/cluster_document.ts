@@ -1,6 +1,7 @@
 import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
+import type { UnitStatus } from "../supervisor/units/unit_group.ts";
 import type { CommandStatus, WorkerStatus } from "./status.ts";
 import type { StateStatus } from "../state/status.ts";
 
@@ -26,6 +27,7 @@ export interface ClusterDocument {
   command: CommandStatus | null;
   /** As in the status of the leader; absent while it does not answer. */
   program?: string;
+  units?: readonly UnitStatus[];
   virtualIps?: readonly string[];
   /** False: workers, state and command are not known. */
   hasLeaderAnswered: boolean;

@@ -660,6 +660,7 @@ components:
         stateAccess: { $ref: "#/components/schemas/StateAccess" }
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
         program: { $ref: "#/components/schemas/Program" }
+        units: { $ref: "#/components/schemas/Units" }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
         priority: { type: integer, description: Absent if it is 0 }
         maintenance: { $ref: "#/components/schemas/Maintenance" }
@@ -864,6 +865,15 @@ components:
         rejectedWorkers:
           type: integer
           description: Workers that this leader rejects because it has the maximum; absent if it rejects none
+    Units:
+      type: array
+      description: The units of masterd.jobmanager.units on this host; absent if the program is a command
+      items:
+        type: object
+        required: [name, state]
+        properties:
+          name: { type: string }
+          state: { type: string, enum: [active, changing, inactive, failed, stray] }
     Node:
       type: object
       required: [host, webuiPort, rpcPort, pid, version, startedAt, now, clockStepMs]
@@ -1098,6 +1108,7 @@ components:
         paused:
           anyOf: [{ $ref: "#/components/schemas/Pause" }, { type: "null" }]
         program: { $ref: "#/components/schemas/Program" }
+        units: { $ref: "#/components/schemas/Units" }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
         servers:
           type: array

@@ -57,6 +57,7 @@ export function clusterDocument(
     // A newer leader may report a state of its command that this version does not know.
     command: (leader?.command ?? null) as CommandStatus | null,
     ...(leader?.program && { program: leader.program }),
+    ...(leader?.units && { units: leader.units }),
     ...(leader?.virtualIps && { virtualIps: leader.virtualIps }),
     hasLeaderAnswered: leader !== undefined,
     history: history.map(pastLeadership),

@@ -72,6 +72,9 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     ...missing.length > 0 ? [`it does not hold ${listed(missing)}`] : [],
     ...virtualIpConflicts.map(({ address }) => `another machine also answers for ${address}`),
     ...isFailing ? ["its host check fails"] : [],
+    ...(status.units ?? []).filter(({ state }) => state === "changing").map(({ name }) =>
+      `systemd is restarting, reloading or stopping ${name}`
+    ),
   ];
   const judged = defects.length === 0
     ? service("up", `The service is up on ${place}`)

@@ -55,6 +55,7 @@ import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
 import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
 import DOCS_OPENAPI_YAML from "../../docs/openapi.yaml" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
+import DOCS_PACEMAKER_MD from "../../docs/pacemaker.md" with { type: "text" };
 import DOCS_PERFORMANCE_MD from "../../docs/performance.md" with { type: "text" };
 import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
 import DOCS_RUN_MD from "../../docs/run.md" with { type: "text" };
@@ -65,6 +66,7 @@ import DOCS_STATE_MD from "../../docs/state.md" with { type: "text" };
 import DOCS_SYSTEMD_MD from "../../docs/systemd.md" with { type: "text" };
 import DOCS_TROUBLESHOOTING_MD from "../../docs/troubleshooting.md" with { type: "text" };
 import DOCS_TUTORIAL_MD from "../../docs/tutorial.md" with { type: "text" };
+import DOCS_UNITS_MD from "../../docs/units.md" with { type: "text" };
 import DOCS_UPGRADE_MD from "../../docs/upgrade.md" with { type: "text" };
 import DOCS_WATCHDOG_MD from "../../docs/watchdog.md" with { type: "text" };
 import DOCS_WHO_LEADS_MD from "../../docs/who-leads.md" with { type: "text" };
@@ -169,6 +171,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
   "docs/openapi.yaml": DOCS_OPENAPI_YAML,
   "docs/operations.md": DOCS_OPERATIONS_MD,
+  "docs/pacemaker.md": DOCS_PACEMAKER_MD,
   "docs/performance.md": DOCS_PERFORMANCE_MD,
   "docs/program.md": DOCS_PROGRAM_MD,
   "docs/run.md": DOCS_RUN_MD,
@@ -179,6 +182,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/systemd.md": DOCS_SYSTEMD_MD,
   "docs/troubleshooting.md": DOCS_TROUBLESHOOTING_MD,
   "docs/tutorial.md": DOCS_TUTORIAL_MD,
+  "docs/units.md": DOCS_UNITS_MD,
   "docs/upgrade.md": DOCS_UPGRADE_MD,
   "docs/watchdog.md": DOCS_WATCHDOG_MD,
   "docs/who-leads.md": DOCS_WHO_LEADS_MD,

@@ -7,9 +7,10 @@ import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";
 import { ElectedError } from "../election/failsafe/forced_leadership.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
+import { RotatingLog } from "../os/log/rotating_log.ts";
 import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
-import type { Hook, RunContext } from "../supervisor/command_options.ts";
+import { type Hook, NO_HOOK, type RunContext } from "../supervisor/command_options.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
 import { findForeignListeners, type HealthOptions } from "../supervisor/health/health_checks.ts";
@@ -19,6 +20,7 @@ import { describeProbe, probe } from "../supervisor/health/probe.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import { type RestartLoopOptions, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
+import { UnitGroup } from "../supervisor/units/unit_group.ts";
 import type { Lease } from "../supervisor/virtual_ip/guarded_addresses.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
 import { leaderEnvironment, masterEnvironment } from "./command_environment.ts";
@@ -80,6 +82,8 @@ const CLEANUP_PAUSES = { initialMs: 1000, maxMs: 10_000 };
 export class LeaderCommand implements AsyncDisposable {
   readonly state: LatestValue<CommandState> = new LatestValue<CommandState>({ kind: "idle" });
   readonly switch: ProgramSwitch;
+  /** Undefined if the program is a command. */
+  readonly units: UnitGroup | undefined;
   #options: LeaderCommandOptions;
   readonly #health = new LatestValue<HealthOptions | undefined>(undefined);
   /** The variables of the last leadership. */
@@ -142,6 +146,14 @@ export class LeaderCommand implements AsyncDisposable {
       beforeStart: (signal) => this.#beforeStart(signal),
       mayKeep: (options) => this.#mayKeep(options),
     });
+    const { units } = options.command;
+    this.units = units &&
+      new UnitGroup(this.#supervisor, {
+        units,
+        settings: () => this.settings,
+        log: new RotatingLog(logFile, { maxBytes: logMaxBytes, kept: logKept }),
+        logger,
+      });
     this.reconfigure(options.command);
   }
 
@@ -151,7 +163,8 @@ export class LeaderCommand implements AsyncDisposable {
     this.#options = { ...this.#options, command };
     this.#supervisor.reconfigure(command);
     const foreignListeners = this.#health.value?.foreignListeners ?? (() => this.#foreignListeners);
-    const health = target && { target, readyTimeoutMs, ...command.health, foreignListeners };
+    const health = target &&
+      { target, readyTimeoutMs, ...command.health, foreignListeners, probe: this.units?.probe };
     if (!isDeepStrictEqual(health, this.#health.value)) this.#health.set(health);
   }
 
@@ -367,7 +380,7 @@ export class LeaderCommand implements AsyncDisposable {
     context: RunContext,
     { pause = sleep, onReady, signal }: StartOptions & { onReady: () => void },
   ): Promise<{ wasKilled?: boolean }> {
-    const end = await runWithRestarts(this.#hotStandby ?? this.#supervisor, context, {
+    const end = await runWithRestarts(this.units ?? this.#hotStandby ?? this.#supervisor, context, {
       restart: () => this.#options.command.restart,
       health: this.#health,
       pause: async (ms, signal) => {
@@ -378,11 +391,13 @@ export class LeaderCommand implements AsyncDisposable {
         if (state.kind === "stopping" && state.reason) this.#hasFailedChecks = true;
         if (state.kind === "waiting") this.#lastFailure = state;
         this.#show(state);
-        if (state.kind === "running" && state.isReady) onReady();
+        if (state.kind !== "running" || !state.isReady) return;
+        this.units?.markReady();
+        onReady();
       },
       logger: this.#options.logger,
       signal,
-    });
+    }).finally(() => this.units?.stop());
     this.#wasKilled = end !== undefined && "wasKilled" in end;
     return this.#wasKilled ? { wasKilled: true } : {};
   }
@@ -527,6 +542,16 @@ export class LeaderCommand implements AsyncDisposable {
 
 /** Uses the hook of the current configuration, in which the operator may have corrected or removed it. */
 function withHook({ workload, reason }: Unfinished, hook: Hook | undefined): Unfinished {
-  const afterStop = hook && { environment: {}, ...workload.afterStop, ...hook, cwd: Deno.cwd() };
+  // The units to end are those that were started, whatever is listed now.
+  const { units } = workload.afterStop ?? {};
+  const current = hook ?? (units && { ...workload.afterStop!, argv: NO_HOOK });
+  const afterStop = current &&
+    {
+      environment: {},
+      ...workload.afterStop,
+      ...current,
+      ...(units ?? current.units) && { units },
+      cwd: Deno.cwd(),
+    };
   return { workload: { ...workload, afterStop }, reason };
 }

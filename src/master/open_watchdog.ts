@@ -29,7 +29,8 @@ export async function openWatchdog(
   const test = {
     // The same after a restart, so that an attempt of a dead daemon is found and killed.
     id: watchdog.path.replace("/dev/", ""),
-    afterStop: hook && { ...hook, environment, cwd: Deno.cwd() },
+    // A test must not stop units that somebody else has started.
+    afterStop: hook && { ...hook, units: undefined, environment, cwd: Deno.cwd() },
   };
   return await Watchdog.open({
     ...watchdog,

@@ -100,7 +100,10 @@ export class RunningMaster implements Running {
     return {
       connection: services.connection.value,
       command: command?.status,
-      commandMemory: this.#reporters.commandMemory.of(command?.state.value),
+      units: command?.units?.status,
+      commandMemory: command?.units
+        ? undefined
+        : this.#reporters.commandMemory.of(command?.state.value),
       state: state?.status ?? null,
       stateAccess: state?.access,
       unsavedChanges: state?.unsavedChanges,

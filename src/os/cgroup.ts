@@ -3,9 +3,9 @@ import { readProcess } from "./processes.ts";
 
 const W_OK = 2;
 
-/** The directory of this process's cgroup (version 2), if it may move processes from there to a child cgroup. */
-export function delegatedCgroup(): string | undefined {
-  const own = /^0::(.*)$/m.exec(readKernelFile("/proc/self/cgroup") ?? "")?.[1];
+/** The directory of a process's cgroup (version 2), if this one may move processes from there to a child cgroup. */
+export function delegatedCgroup(pid: number | "self" = "self"): string | undefined {
+  const own = /^0::(.*)$/m.exec(readKernelFile(`/proc/${pid}/cgroup`) ?? "")?.[1];
   for (const line of (readKernelFile("/proc/self/mountinfo") ?? "").split("\n")) {
     if (own === undefined || !line.includes(" - cgroup2 ")) continue;
     const [, , , root = "", mount] = line.split(" ");

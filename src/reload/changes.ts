@@ -74,7 +74,10 @@ export function planChanges(
   const changed = [...new Set([...wanted.known.keys(), ...running.known.keys()])]
     .filter((name) => !UNUSED[role].some((prefix) => name.startsWith(prefix)))
     .filter((name) => !isDeepStrictEqual(valueOf(running, name), valueOf(wanted, name)));
-  const withheld = changed.includes(KEYS.jobmanagerCommand.name) ? HEALTH_CHECK : [];
+  const withheld =
+    [KEYS.jobmanagerCommand, KEYS.jobmanagerUnits].some(({ name }) => changed.includes(name))
+      ? HEALTH_CHECK
+      : [];
   const { applied = [], needsRestart = [] } = Object.groupBy(
     changed,
     (name) => RELOADABLE.has(name) && !withheld.includes(name) ? "applied" : "needsRestart",

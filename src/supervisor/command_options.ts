@@ -20,7 +20,12 @@ export interface RelayedEnsemble {
 export interface Hook {
   argv: Argv;
   timeoutMs: number;
+  /** The systemd units that after-stop ends, within the same timeout. */
+  units?: readonly string[];
 }
+
+/** The program of an after-stop that has only units to end. */
+export const NO_HOOK: Argv = ["true"];
 
 /** A hook with all that another process needs to run it. */
 export interface HookCall extends Hook {

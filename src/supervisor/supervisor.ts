@@ -101,6 +101,11 @@ export class Supervisor implements AsyncDisposable {
       );
   }
 
+  /** Whether a command is running, or has left something behind. */
+  get hasWorkload(): boolean {
+    return (this.#running ?? this.#unfinished ?? this.#kept) !== undefined;
+  }
+
   /** Whether the last start was refused, because the previous command may be alive. */
   get isRefusing(): boolean {
     return this.#isRefusing;

@@ -2,7 +2,7 @@
 # Hosts host1 to host4 (10.77.0.N) with Debian 12, systemd and sshd, on a bridge without a route out. Sourced by a
 # script that has its own network and mount namespaces. A power failure keeps the page cache, unlike a real one.
 # The machines 11, 21 and so on replace machine 1: they have its name and address, but their own disk and machine ID.
-# If EXTRA_PACKAGE is set, the hosts also have the layer of `image.sh PACKAGE`.
+# If EXTRA_PACKAGE is set, the hosts also have the layer of `image.sh PACKAGE` for each of its words.
 
 readonly IMAGE="${PWD}/.cache/cluster-host"
 hosts_dir="$(mktemp -d)"
@@ -23,9 +23,10 @@ create_network() {
 
 # A fresh host on which root and the user ann can log in to the others.
 create_host() { # N
-  local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root" home
+  local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root" home package layers=
+  for package in ${EXTRA_PACKAGE:-}; do layers+="${IMAGE}-${package}:"; done
   mkdir -p "${base}"/{upper,work,root}
-  mount -t overlay -o "lowerdir=${EXTRA_PACKAGE:+${IMAGE}-${EXTRA_PACKAGE}:}${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${root}"
+  mount -t overlay -o "lowerdir=${layers}${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${root}"
   echo "host$(($1 % 10))" >"${root}/etc/hostname"
   tr -d - </proc/sys/kernel/random/uuid >"${root}/etc/machine-id"
   { echo 127.0.0.1 localhost && printf '10.77.0.%s host%s\n' 1 1 2 2 3 3 4 4; } >"${root}/etc/hosts"

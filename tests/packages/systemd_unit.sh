@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# A part of cluster.sh, which calls it in new namespaces: follows examples/systemd-unit/README.md.
+# A part of cluster.sh, which calls it in new namespaces: runs a unit with examples/systemd-unit/masterd-unit.sh.
 set -Eeuo pipefail
 
 # shellcheck source=tests/support/probes.sh
@@ -11,11 +11,6 @@ trap remove_hosts EXIT
 readonly packages="$1"
 
 run() { on 1 "set -e; cd /opt/masterd; $*"; }
-# The hosts have their packages already.
-recipe() { # BLOCK
-  awk -v block="$1" '/^```/ { n++; next } n == 2 * block - 1' examples/systemd-unit/README.md | grep -v '^apt-get'
-}
-
 active_units() {
   local n unit
   for n in 1 2 3; do
@@ -32,11 +27,11 @@ set_up() {
   local n
   create_network
   boot 1 2 3
-  for n in 1 2 3; do on "${n}" "set -e; echo 'tmpfs /var/www tmpfs noauto 0 0' >>/etc/fstab; $(recipe 1)"; done
+  for n in 1 2 3; do on "${n}" "set -e; echo 'tmpfs /var/www tmpfs noauto 0 0' >>/etc/fstab; systemctl daemon-reload"; done
   cat "${packages}"/masterd-*-linux-*.tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
-  # These hosts have no watchdog.
-  run "sed -i /watchdog/d examples/systemd-unit/settings.yaml"
-  run "$(recipe 2)"
+  run "./masterd init host1 host2 host3 --no-workers --failover-time 20s; install examples/systemd-unit/masterd-unit.sh conf/"
+  run "cat >>conf/flink-conf.yaml" <tests/packages/unit_script.yaml
+  run ./masterd install-units --as-root
 }
 
 is_unmounted() { on 1 "! mountpoint -q /var/www"; }

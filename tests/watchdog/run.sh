@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Self-fencing with Linux's driver and an emulated device: `tools/faults.sh watchdog`. One master runs in the guest.
 # ZooKeeper and a master without a watchdog run outside. Emulation is slow, so all timeouts are long.
+# With the argument `units`, it tests only masterd.jobmanager.units.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
@@ -107,12 +108,37 @@ test_without_systemd() {
   expect_reset "all of masterd frozen"
 }
 
+test_program_units() {
+  in_guest bash -e <<'END'
+cd /opt/masterd
+rm -r /etc/systemd/system/masterd-jobmanager@*
+sed -i -E '/jobmanager.(command|after-stop):/d' conf/flink-conf.yaml
+echo 'masterd.jobmanager.units: mnt.mount shop' >>conf/flink-conf.yaml
+echo 'tmpfs /mnt tmpfs noauto' >>/etc/fstab
+printf '[Service]\nWorkingDirectory=/mnt\nExecStart=sleep infinity\nExecStop=touch /stopped\n' >/etc/systemd/system/shop.service
+systemctl daemon-reload
+./masterd install-units --local --start
+END
+  lead_in_guest
+  in_guest systemctl reboot || true
+  await test -s "${work}/started" -a -s "${work}/reset"
+  grep -a 'reboot: Restarting system' "${work}/console"
+  boot
+  in_guest 'test -e /stopped && ! mountpoint -q /mnt && ! grep ERROR /opt/masterd/log/*.log'
+  echo "ok: a reboot of the leader stops its units gracefully"
+
+  lead_in_guest
+  in_guest 'mountpoint -q /mnt && sync && cd /mnt && setsid -f sleep infinity &>/dev/null'
+  disconnect
+  expect_reset "partition with a busy mount unit"
+}
+
 finish() {
   if (($? != 0)); then
     echo "FAILED" >&2
     tail -n 30 "${work}"/{console,*.log} || true
     connect
-    in_guest "journalctl -n 60 -u ${UNIT}; tail -n 60 /var/log/master.log" || true
+    in_guest "journalctl -n 60 -u ${UNIT}; tail -n 60 /var/log/master.log /opt/masterd/log/*.log" || true
   fi
   power_off
   kill "${daemons[@]}" 2>/dev/null || true
@@ -125,9 +151,12 @@ main() {
   create_guest
   boot
   install_masterd
-  test_without_systemd
-  boot
-  test_unit
+  if [[ "${1:-}" != units ]]; then
+    test_without_systemd
+    boot
+    test_unit
+  fi
+  test_program_units
 }
 
 main "$@"

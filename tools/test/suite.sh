@@ -61,7 +61,7 @@ needed_tools() {
 }
 
 shell_scripts() {
-  { find bin examples src tools tests -name '*.sh' -print0 && printf '.ci/run\0'; } |
+  { find bench bin examples src tools tests -name '*.sh' -print0 && printf '.ci/run\0'; } |
     xargs -0 --max-procs="$(nproc)" --max-args=16 shellcheck --external-sources
 }
 

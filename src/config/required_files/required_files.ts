@@ -4,6 +4,7 @@
  */
 import { basename, dirname, join, resolve } from "node:path";
 import type { FileNeed } from "../../supervisor/launch/program_check.ts";
+import { isMount, mountPointOf } from "../../supervisor/units/presence.ts";
 import type { Configuration } from "../configuration.ts";
 import type { Key } from "../key.ts";
 import { KEYS } from "../keys.ts";
@@ -50,7 +51,10 @@ export function requiredFiles(
   const isRestored = ({ path }: FileNeed) =>
     files?.paths.values().some((saved) => contains(saved, resolve(workingDirectory, path)));
   // The last step is the service. It provides no scripts, but may write a configuration for its clients.
-  const [beforeCheck, service] = [[...hook, ...own.slice(0, -1)], own.at(-1)!];
+  const mounts = (command.units ?? []).filter(isMount).flatMap((unit) =>
+    stepsOf(["mount", mountPointOf(unit)])
+  );
+  const [beforeCheck, service] = [[...hook, ...mounts, ...own.slice(0, -1)], own.at(-1)!];
   const afterService = [
     ...ready?.kind === "command"
       ? needs(KEYS.jobmanagerReady, stepsOf(ready.argv), beforeCheck)

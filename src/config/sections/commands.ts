@@ -93,7 +93,11 @@ function warnOfUnusedKeys(resolver: SettingResolver): void {
     const keys = Object.values(LEADER_KEYS).filter((key) => !timing.includes(key));
     resolver.warnOfUnused(keys, LEADER_KEYS.jobmanagerCommand.name);
   } else if (!resolver.isSet(LEADER_KEYS.jobmanagerReady)) {
-    resolver.warnOfUnused(HEALTH_CHECK_KEYS, LEADER_KEYS.jobmanagerReady.name);
+    // ready-timeout also limits the start of units.
+    const keys = HEALTH_CHECK_KEYS.filter((key) =>
+      key !== LEADER_KEYS.jobmanagerReadyTimeout || !resolver.isSet(LEADER_KEYS.jobmanagerUnits)
+    );
+    resolver.warnOfUnused(keys, LEADER_KEYS.jobmanagerReady.name);
   }
   if (!hasTaskmanager) {
     resolver.warnOfUnused(Object.values(WORKER_KEYS), WORKER_KEYS.taskmanagerCommand.name);

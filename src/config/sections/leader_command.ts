@@ -1,5 +1,5 @@
 import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
-import type { Argv, Hook } from "../../supervisor/command_options.ts";
+import { type Argv, type Hook, NO_HOOK } from "../../supervisor/command_options.ts";
 import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { invalidText } from "../../base/config_error.ts";
@@ -10,6 +10,7 @@ import { parseDelay, parseDuration, parsePositiveDuration } from "../values/dura
 import { parsePort } from "../values/host_port.ts";
 import { integerIn, oneOf, parsePath } from "../values/plain_values.ts";
 import { parseProbeTarget } from "../values/probe_target.ts";
+import { parseUnitNames } from "../values/unit_names.ts";
 import {
   type CommandConfiguration,
   longestStopMs,
@@ -28,6 +29,11 @@ const UNREACHABLE_STOP_MS = 10_000;
 export const KEYS = {
   jobmanagerCommand: defineKey("masterd.jobmanager.command", ARGV, {
     description: "Command that runs only on the leader: program and arguments, without a shell.",
+  }),
+  jobmanagerUnits: defineKey("masterd.jobmanager.units", parseUnitNames, {
+    description:
+      "systemd services and mounts that run only on the leader, instead of a command. They start in this order, and stop in reverse.",
+    show: (units) => units.join(" "),
   }),
   jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {
     description:
@@ -118,7 +124,8 @@ export const KEYS = {
     parsePositiveDuration,
     {
       default: "2 s",
-      description: "Timeout of the after-stop hook. This time is reserved in the lease.",
+      description:
+        "Timeout of the after-stop hook, and of the cleanup of units. This time is reserved in the lease.",
     },
   ),
   jobmanagerRestartDelay: defineKey("masterd.jobmanager.restart-delay", parsePositiveDuration, {
@@ -164,8 +171,9 @@ export const KEYS = {
 
 /** The command that a master runs only while it is the leader. */
 export interface JobmanagerCommand extends CommandConfiguration {
-  /** Only hooks are configured. They run around a process that does nothing, so that a guard enforces `after-stop`. */
+  /** Only units or hooks are configured. They run around a process that does nothing, so that a guard enforces `after-stop`. */
   readonly isPlaceholder?: true;
+  readonly units?: readonly string[];
   /** That of the daemon by default. */
   readonly user?: string;
   /** With `hot`, it is started in advance and activated by the leader. */
@@ -195,13 +203,18 @@ const PLACEHOLDER = {
 
 /** Whether a leader runs a command or a hook. */
 export function runsOnLeader(resolver: SettingResolver): boolean {
-  const keys = [KEYS.jobmanagerCommand, KEYS.jobmanagerBeforeStart, KEYS.jobmanagerAfterStop];
+  const keys = [
+    KEYS.jobmanagerCommand,
+    KEYS.jobmanagerUnits,
+    KEYS.jobmanagerBeforeStart,
+    KEYS.jobmanagerAfterStop,
+  ];
   return keys.some((key) => resolver.isSet(key));
 }
 
 /** The name of the user's program, if masterd runs one. */
 export function programOf(command: JobmanagerCommand | undefined): string | undefined {
-  return command?.isPlaceholder ? undefined : command?.argv[0];
+  return command?.isPlaceholder ? command.units?.at(-1) : command?.argv[0];
 }
 
 export function resolveJobmanager(
@@ -243,13 +256,36 @@ export function resolveJobmanager(
     zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
   };
   const unreachable = resolveUnreachableStop(resolver, command);
+  const units = resolveUnits(resolver, command.standby);
   if (argv !== undefined) return { argv, ...command, ...unreachable };
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
     [KEYS.jobmanagerStandby, KEYS.jobmanagerStopSignal, KEYS.jobmanagerReloadSignal],
     KEYS.jobmanagerCommand.name,
   );
-  return { ...command, ...PLACEHOLDER };
+  if (units === undefined) return { ...command, ...PLACEHOLDER };
+  const hook = command.afterStop ??
+    { argv: NO_HOOK, timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
+  return { ...command, ...unreachable, ...PLACEHOLDER, units, afterStop: { ...hook, units } };
+}
+
+function resolveUnits(resolver: SettingResolver, standby: "cold" | "hot"): string[] | undefined {
+  const key = KEYS.jobmanagerUnits;
+  const units = resolver.get(key);
+  if (units === undefined) return undefined;
+  const refuse = (other: Key<unknown>, advice: string): void =>
+    resolver.addProblem(other, `conflicts with ${key.name}; ${advice}`);
+  if (resolver.isSet(KEYS.jobmanagerCommand)) {
+    refuse(KEYS.jobmanagerCommand, "remove one of the two");
+  }
+  if (resolver.isSet(KEYS.jobmanagerUser)) {
+    refuse(KEYS.jobmanagerUser, "set User= in the units instead");
+  }
+  if (resolver.isSet(KEYS.jobmanagerZookeeperPort)) {
+    refuse(KEYS.jobmanagerZookeeperPort, "remove it");
+  }
+  if (standby === "hot") refuse(KEYS.jobmanagerStandby, "write cold");
+  return units;
 }
 
 function resolveUnreachableStop(
@@ -284,7 +320,8 @@ function resolveHook(
 ): Hook | undefined {
   const [argv, timeoutMs] = [resolver.get(key), resolver.get(timeout)];
   warnOfArguments(resolver, key, argv);
-  if (!resolver.isSet(key) && runsOnLeader(resolver)) {
+  const limitsUnits = key === KEYS.jobmanagerAfterStop && resolver.isSet(KEYS.jobmanagerUnits);
+  if (!resolver.isSet(key) && runsOnLeader(resolver) && !limitsUnits) {
     resolver.warnOfUnused([timeout], key.name);
   }
   return argv && { argv, timeoutMs };
@@ -297,7 +334,8 @@ function parseUserName(text: string): string {
 
 /** The longest time from an election until the command is ready. */
 export function longestStartMs(command: JobmanagerCommand | undefined): number {
-  return (command?.beforeStart?.timeoutMs ?? 0) + (command?.ready ? command.readyTimeoutMs : 0);
+  const waits = [command?.units, command?.ready].filter(Boolean).length;
+  return (command?.beforeStart?.timeoutMs ?? 0) + waits * (command?.readyTimeoutMs ?? 0);
 }
 
 /** The default timeout of a switchover. */

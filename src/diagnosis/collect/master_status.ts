@@ -23,10 +23,17 @@ import {
 import { shortText } from "../../base/text/printable.ts";
 import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
 import { DEFECT_CODES } from "../../election/fitness.ts";
+import { UNIT_STATES } from "../../supervisor/units/unit_group.ts";
 
 type OwnFields = Pick<
   NodeStatus,
-  "leader" | "state" | "virtualIps" | "missingVirtualIps" | "virtualIpConflicts" | "hostProblems"
+  | "leader"
+  | "state"
+  | "units"
+  | "virtualIps"
+  | "missingVirtualIps"
+  | "virtualIpConflicts"
+  | "hostProblems"
 >;
 
 /**
@@ -187,6 +194,9 @@ const Status = v.object({
   workers: List,
   command: v.optional(v.unknown()),
   program: orAbsent(Printable),
+  units: orAbsent(
+    validItems(v.object({ name: Printable, state: v.picklist(UNIT_STATES) }), MAX_DETAILS),
+  ),
   virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),

@@ -14,6 +14,7 @@ import { readCredentials } from "../../net/tls/files.ts";
 import type { TokenRole } from "../../auth/tokens.ts";
 import { readTokens } from "../../api/access/token_file.ts";
 import { StartError } from "../../base/start_error.ts";
+import { isMount } from "../../supervisor/units/presence.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, type Loaded, problemAt } from "./installation.ts";
 import { ignoreMissing } from "../../os/files.ts";
@@ -104,7 +105,7 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
   addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
   addHook(KEYS.jobmanagerAfterStop, command?.afterStop);
   // A before-start hook may mount these programs.
-  if (command !== undefined && command.beforeStart === undefined) {
+  if (command !== undefined && command.beforeStart === undefined && !command.units?.some(isMount)) {
     addProgram(KEYS.jobmanagerCommand, command.argv);
     if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
   }

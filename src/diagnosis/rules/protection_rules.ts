@@ -25,6 +25,22 @@ export const PROTECTION_RULES: readonly Rule[] = [
     explains: ["command-failing", "cooling-down"],
   }),
   rule({
+    name: "unit-on-standby",
+    severity: "critical",
+    when: (snapshot) =>
+      some(
+        answering(snapshot).flatMap(({ host, status: { units = [] } }) =>
+          units.filter(({ state }) => state === "stray").map(({ name }) => ({ name, host }))
+        ),
+      ),
+    sentence: (units) =>
+      `A unit that only the leader may run is active without masterd: ${
+        listed(units.map(({ name, host }) => `${name} on ${host}`))
+      }`,
+    advice: () =>
+      "Stop it on that host now, with systemctl stop. Two hosts may be using the same data",
+  }),
+  rule({
     name: "resources-kept",
     severity: "warning",
     isTolerated: true,

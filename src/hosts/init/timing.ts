@@ -140,7 +140,9 @@ function readSettings(
   };
   const isSet = ({ name }: Key<unknown>) => Boolean(given.get(name)?.trim());
   const { jobmanagerAfterStop: hook, jobmanagerAfterStopTimeout: hookTimeout } = KEYS;
-  const afterStopMs = isSet(hook) ? read(hookTimeout, hookTimeout.default)! : 0;
+  const afterStopMs = isSet(hook) || isSet(KEYS.jobmanagerUnits)
+    ? read(hookTimeout, hookTimeout.default)!
+    : 0;
   const settings = {
     stopGraceMs: read(KEYS.jobmanagerStopGrace),
     afterStopMs,

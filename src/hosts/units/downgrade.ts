@@ -1,10 +1,14 @@
 import { unitDirectory } from "../../os/systemd/boot.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { DROP_IN } from "../../supervisor/units/gate.ts";
 import { HEADER } from "./unit_file.ts";
 
 const REFUSAL = "[ERROR] That version has no install-units, so it cannot control the units of " +
   "this host. Run masterd stop-cluster, masterd stop-zookeeper-quorum if ZooKeeper has units, " +
   "masterd remove-units and masterd start-cluster; then repeat this command.";
+
+const PROGRAM_REFUSAL = "[ERROR] That version cannot run masterd.jobmanager.units. " +
+  "Replace the key with a command, and run masterd deploy-cluster and masterd rolling-restart first.";
 
 /**
  * A step of a deployment that fails if install-units has written units for the installation, and the version in
@@ -16,7 +20,12 @@ export function requireUnitSupport(directory: string): string {
   grep -qs ${quoted(`^${HEADER}`)} "$unit" || continue
   owner=$(sed -n 's/%%/%/g; s/^WorkingDirectory=//p' "$unit")
   [[ $owner -ef $home ]] || continue
-  ${quoted(directory)}/masterd install-units --help &>/dev/null && break
+  if grep -qsxF "Before=\${unit##*/}" ${system}/*.d/${DROP_IN} &&
+    [[ $(${quoted(directory)}/masterd init --help) != *"--unit "* ]]; then
+    echo ${quoted(PROGRAM_REFUSAL)} >&2
+    exit 1
+  fi
+  ${quoted(directory)}/masterd install-units --help &>/dev/null && continue
   echo ${quoted(REFUSAL)} >&2
   exit 1
 done`;

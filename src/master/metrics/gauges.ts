@@ -1,6 +1,7 @@
 import { Gauge, type Registry } from "prom-client";
 import { VERSION } from "../../base/version.ts";
 import { type Finding, withConsequences } from "../../diagnosis/rules/finding.ts";
+import type { UnitStatus } from "../../supervisor/units/unit_group.ts";
 
 /** A gauge, and how its value follows from some facts. It is absent while there is no value. */
 export type Reading<Facts> =
@@ -9,6 +10,8 @@ export type Reading<Facts> =
     | { value: (facts: Facts) => number | null | undefined }
     /** Has a series for each state: 1 for the current one, and 0 for the others. */
     | { states: readonly string[]; current: (facts: Facts) => string | undefined }
+    /** The same for each unit of the program. */
+    | { states: readonly string[]; units: (facts: Facts) => readonly UnitStatus[] }
   );
 
 /** Registers gauges in this order, and returns the function that updates them. */
@@ -18,7 +21,11 @@ export function registerGauges<Facts>(
 ): (facts: Facts) => void {
   const gauges = readings.map((reading) => {
     const { name, help } = reading;
-    const labelNames = "states" in reading ? ["state"] : [];
+    const labelNames = "units" in reading
+      ? ["unit", "state"]
+      : "states" in reading
+      ? ["state"]
+      : [];
     return { reading, gauge: new Gauge({ name, help, labelNames, registers: [registry] }) };
   });
   return (facts) => {
@@ -54,8 +61,16 @@ function show<Facts>(gauge: Gauge, reading: Reading<Facts>, facts: Facts): void 
     const value = reading.value(facts);
     return value === null || value === undefined ? gauge.remove() : gauge.set(value);
   }
-  const current = reading.current(facts);
   gauge.reset();
+  if ("units" in reading) {
+    for (const unit of reading.units(facts)) {
+      for (const state of reading.states) {
+        gauge.set({ unit: unit.name, state }, Number(state === unit.state));
+      }
+    }
+    return;
+  }
+  const current = reading.current(facts);
   if (current === undefined) return;
   for (const state of reading.states) gauge.set({ state }, state === current ? 1 : 0);
 }

@@ -7,6 +7,7 @@ import {
 } from "../../api/status.ts";
 import type { StateStatus } from "../../state/status.ts";
 import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
+import { UNIT_STATES } from "../../supervisor/units/unit_group.ts";
 import type { Reading } from "./gauges.ts";
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];
@@ -70,6 +71,12 @@ export const STATUS_GAUGES: readonly Reading<MeasuredFacts>[] = [
     help: "State of the leader's command on this master; absent if none is configured.",
     states: COMMANDS,
     current: ({ status }) => status.command?.kind,
+  },
+  {
+    name: "masterd_unit_state",
+    help: "State of each unit of masterd.jobmanager.units on this master.",
+    states: UNIT_STATES,
+    units: ({ status }) => status.units ?? [],
   },
   {
     name: "masterd_command_memory_bytes",

@@ -91,7 +91,9 @@ function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports
 
 /** Such a master would lead without serving. It is not barred, because an unknown key may be intended. */
 function spellingDefect({ lostKeys = [] }: Reports): Defect | undefined {
-  const key = [KEYS.jobmanagerCommand, KEYS.virtualIp].find(({ name }) => lostKeys.includes(name));
+  const key = [KEYS.jobmanagerCommand, KEYS.jobmanagerUnits, KEYS.virtualIp].find(({ name }) =>
+    lostKeys.includes(name)
+  );
   return key && {
     // Masters that all lack the address must still replace one whose command fails.
     level: key === KEYS.virtualIp ? "partial" : "down",

@@ -37,6 +37,7 @@ const reload: Action = async (command, { isForced, signal }) => {
     if (!command.isLeading) return NOTHING;
     return { outcome: "refused", message: "the program is not ready; try again when it is" };
   }
+  if (command.units) return await reloadUnits(command, signal);
   const { reloadSignal: name, ready } = command.settings;
   const targets = findSignalTargets(state.pid, name);
   const own = isForced && targets.length === 0 && readProcess(state.pid);
@@ -124,6 +125,26 @@ export async function actOn(
   return { ...await ACTIONS[action](command, { ...request, ...options }), isLeader };
 }
 
+async function reloadUnits(command: LeaderCommand, signal: AbortSignal): Promise<Result> {
+  using _ = command.excuseExit();
+  const names = await command.units!.reload(signal).catch(describeError);
+  signal.throwIfAborted();
+  if (typeof names === "string") return failed(names);
+  if (names.length === 0) {
+    return {
+      outcome: "refused",
+      message: "no unit has ExecReload=; use `masterd program restart`",
+    };
+  }
+  await delay(SETTLE_MS, { signal });
+  const problem = isWorking(command.state.value)
+    ? await healthProblem(command, signal)
+    : "a unit has ended";
+  return problem
+    ? failed(`reloaded ${listed(names)}, but ${problem}`)
+    : done(`reloaded ${listed(names)}`);
+}
+
 /** Protects a program that works. One that is down has nothing to lose, and the action may repair it. */
 function validated(action: Action): Action {
   return async (command, options) => {
@@ -164,7 +185,7 @@ async function untilStarted(
   if (state.kind === "running" && state.isReady) {
     const { pid } = state;
     if (command.settings.ready || await keepsRunning(command, pid, signal)) {
-      return done(`the program is running (PID ${pid})`);
+      return done(command.units ? "the units are running" : `the program is running (PID ${pid})`);
     }
     state = command.state.value;
   }

@@ -11,6 +11,7 @@ import { formatSession, formatSessionId } from "../../zookeeper/relay/session_te
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "../command_options.ts";
 import type { Confinement } from "../launch/confinement.ts";
+import { prepareGates } from "../units/gate.ts";
 import { DAEMONIZED, HANDED_OVER } from "../workload/detaching.ts";
 import {
   type ActivateOrder,
@@ -234,6 +235,7 @@ class Guard implements AsyncDisposable {
     const { tree, logger } = this.#options;
     const { signal } = this.#killing;
     this.#afterStop = afterStop;
+    prepareGates(afterStop?.units ?? []);
     // Written before the order to the command, and not awaited, because failover waits for this.
     this.#inBackground(tree.killer.setState(`running ${this.#options.command.pid}`));
     // As a part of the workload, the hook cannot continue after the deadline or the after-stop hook.

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { SessionText } from "../../zookeeper/relay/session_text.ts";
 import type { HookCall, RelayedEnsemble } from "../command_options.ts";
+import { UNIT_NAME } from "../units/presence.ts";
 import { isWorkloadId } from "../workload/workload.ts";
 import { Amount, Count, Finite } from "../../base/schema.ts";
 import { asObject, fields, parseJson } from "../../base/json_document.ts";
@@ -26,7 +27,13 @@ const Variables = named(
   ),
 );
 const Relay = v.object({ quorum: Text, port: Whole });
-const HookFields = v.object({ argv: Words, timeoutMs: Span, environment: Variables, cwd: Text });
+const HookFields = v.object({
+  argv: Words,
+  timeoutMs: Span,
+  environment: Variables,
+  cwd: Text,
+  units: v.optional(v.array(v.pipe(Text, v.regex(UNIT_NAME)))),
+});
 export const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));
 
 const ACTIVATION = {

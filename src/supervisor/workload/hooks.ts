@@ -1,5 +1,8 @@
+import { TimeLimit } from "../../base/async/time_limit.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import type { HookCall } from "../command_options.ts";
+import { type HookCall, NO_HOOK } from "../command_options.ts";
+import { cleanUpUnits, killUnits } from "../units/cleanup.ts";
 import { runScript, type ScriptOptions } from "./script.ts";
 import {
   afterStopOf,
@@ -38,8 +41,31 @@ export async function runHook(
   return error && `the ${name} hook failed: ${error}`;
 }
 
-/** Runs the hook of a workload whose processes were killed, if it has one. */
+/** Ends the units of a workload whose processes were killed, and runs its hook, if it has these. */
 export async function runAfterStop(
+  workload: Workload,
+  options: CleanUpOptions,
+): Promise<Remains | undefined> {
+  const { afterStop } = workload;
+  if (!afterStop?.units) return await runAfterStopHook(workload, options);
+  const { units, argv, timeoutMs } = afterStop;
+  const deadline = monotonicNow() + timeoutMs;
+  using limit = new TimeLimit({
+    ms: timeoutMs,
+    reason: new Error("after-stop-timeout has passed"),
+  });
+  let remains = await cleanUpUnits(units, limit.signal);
+  if (`${argv}` !== `${NO_HOOK}`) {
+    const hook = { ...afterStop, timeoutMs: Math.max(1, Math.round(deadline - monotonicNow())) };
+    const failed = await runAfterStopHook({ ...workload, afterStop: hook }, options);
+    // The hook may have ended a container that kept a mount busy.
+    remains = remains && await cleanUpUnits(units, limit.signal) || failed;
+  }
+  if (remains) options.logger.error("the cleanup of the units failed", { reason: remains.reason });
+  return remains;
+}
+
+async function runAfterStopHook(
   { id, cgroup, afterStop }: Workload,
   { logger, onSpawn, isGuard }: CleanUpOptions,
 ): Promise<Remains | undefined> {
@@ -71,6 +97,10 @@ export async function cleanUpWorkload(
       logger.error("cannot search for processes of the command", { error });
       return undefined;
     });
+  // Before the search, which takes time. The cleanup below repeats this, and reports a failure.
+  if (workload.afterStop?.units) {
+    await Promise.try(killUnits, workload.afterStop.units).catch(() => {});
+  }
   let left = await killAll();
   // Also if processes survive, because the hook may have the means to stop them.
   const failed = await runAfterStop(workload, { logger, ...options });

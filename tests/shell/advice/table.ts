@@ -37,7 +37,7 @@ export const TABLE: Table = {
   },
   withoutCommand: `
     certificate-expiring restart-would-fail
-    clock-jump clocks-apart command-not-stopped command-untracked resources-kept
+    clock-jump clocks-apart command-not-stopped command-untracked resources-kept unit-on-standby
     disk-full duplicate-identity
     failsafe-active files-left-behind files-near-limit files-unrestorable
     foreign-candidates foreign-leader

@@ -13,6 +13,7 @@ import { formatHostPort, parseHostPort } from "../../../src/config/values/host_p
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import type { LeaderStatus, Role } from "../../../src/api/status.ts";
 import type { StateAccess } from "../../../src/state/status.ts";
+import type { UnitStatus } from "../../../src/supervisor/units/unit_group.ts";
 
 export const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };
@@ -40,6 +41,7 @@ export interface Reported {
   virtualIpConflicts?: MasterStatus["virtualIpConflicts"];
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
+  units?: UnitStatus[];
   unitMismatch?: { problems: string[]; isUserUnit: boolean };
   filesLeftBehind?: string[];
   hasOutdatedUnit?: boolean;
@@ -104,6 +106,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.moves && { moves: more.moves }),
     ...(more.hostCheck && { hostCheck: more.hostCheck }),
     ...(more.cannotLead && { cannotLead: more.cannotLead }),
+    ...(more.units && { units: more.units }),
     ...(more.unitMismatch && { unitMismatch: more.unitMismatch }),
     ...(more.filesLeftBehind && { filesLeftBehind: more.filesLeftBehind }),
     ...(more.hasOutdatedUnit && { hasOutdatedUnit: true }),

@@ -20,6 +20,11 @@ Program and addresses:
       of the hook. The master keeps trying, and returns to the election when it succeeds. A leader
       without a watchdog device keeps leadership until then. `masterd switchover --force` moves it
       anyway, which risks a second mount and the loss of unsaved files.
+  unit-on-standby:
+    meaning: >-
+      A [listed unit](units.md) is active on a host whose master has not started it, for example
+      after `mount`. Two hosts may be using the same data.
+    remedy: Stop the unit on that host with `systemctl stop`, and check the data.
   command-untracked:
     meaning: >-
       A master cannot be sure to find and kill all processes of its command. After a crash, one of

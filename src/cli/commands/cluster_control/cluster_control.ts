@@ -16,6 +16,7 @@ import {
 } from "../../../hosts/host.ts";
 import type { Operation } from "../../../hosts/installation.ts";
 import { isInMaintenance, loadMaintenance } from "../../../hosts/maintenance.ts";
+import { requireSafeUnits } from "../../../hosts/program_units/protection.ts";
 import { completeUnits } from "../../../hosts/units/cluster_units.ts";
 import { findOtherUsers } from "../../../hosts/zookeeper_users.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -55,6 +56,7 @@ export async function startCluster(
     const workers = await configuredWorkers(configuration);
     const servers = await managedServers(configuration, operation);
     await reportConfiguration(context);
+    await requireSafeUnits(configuration, operation);
     let maintenance = await loadMaintenance(configuration, operation.signal);
     const isInService = (daemon: { host: Host }) => !isInMaintenance(daemon, maintenance);
     const listHosts = async () =>

@@ -10,8 +10,8 @@ export const INIT: Declaration = {
     "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
     "on the first three hosts, or on the first one if there are fewer. Two hosts survive the loss of either one",
     "only with --witness. -D and -z are written to flink-conf.yaml.",
-    "The default failover time is 3300ms; with --after-stop 6s, with --zookeeper 10s, with --watchdog 12s or more.",
-    "",
+    "The default failover time is 3300ms; with --unit or --after-stop 6s, with --zookeeper 10s, with --watchdog",
+    "12s or more.",
     "",
     "Exit codes:",
     "   0  success",
@@ -22,6 +22,11 @@ export const INIT: Declaration = {
   operands: { usage: "[[USER@]HOST[:PORT]...]", min: 0, max: Infinity },
   options: {
     "command": text("COMMAND", "Command that runs only on the leader"),
+    "unit": {
+      kind: "list",
+      placeholder: "UNIT",
+      summary: "systemd service or mount to run instead of a command; can be repeated",
+    },
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
     "check": text("CHECK", "Host check on all masters; without a command, there are no workers"),
     "validate": text("COMMAND", "Tests the files of that command before a planned change"),
@@ -29,6 +34,7 @@ export const INIT: Declaration = {
     "after-stop": text("COMMAND", "Runs after that command has exited"),
     "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),
     "watchdog": flag("Lets /dev/watchdog reset a leader's host that hangs or cannot clean up"),
+    "no-watchdog": flag("Accepts the mount of a block device without a watchdog"),
     "witness": text("HOST", "Third host, which runs only a ZooKeeper server"),
     "failover-time": text("DURATION", "Time until a lost host is replaced; at least 1500ms"),
     "worker-command": text("COMMAND", "Command that runs on each worker"),
@@ -52,6 +58,7 @@ export const INIT: Declaration = {
   examples: [
     ["init", "Configure a cluster on this host"],
     ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
+    ["init host1 host2 host3 --unit nginx --virtual-ip 10.0.0.9/24", "Fail over a systemd unit"],
     [
       "init host1 host2 --witness host3 --virtual-ip 10.0.0.9/24 --check 80",
       "Keep an address on a host that serves port 80",

@@ -4,6 +4,7 @@ import { ConfigError, type Problem, ProblemList } from "../../../base/config_err
 import type { Configuration } from "../../../config/configuration.ts";
 import { parseDuration } from "../../../config/values/duration.ts";
 import { parsePort } from "../../../config/values/host_port.ts";
+import { requireSafeUnits } from "../../../hosts/program_units/protection.ts";
 import { hostKey } from "../../../net/locality.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
@@ -50,7 +51,7 @@ import { completeInstallation } from "../../single_binary.ts";
 import { SYSTEM } from "../../../os/own_program.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
-import type { Host } from "../../../hosts/host.ts";
+import { type Host, listedMasters, type MasterDaemon } from "../../../hosts/host.ts";
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
@@ -93,7 +94,7 @@ export async function init(context: CommandContext): Promise<number> {
   const exampleDir = context.package && join(context.package.directory, "conf.example");
   const files = await compareFiles(bodies, confDir, { exampleDir });
   const tokenFiles = tokens.length > 0 ? [await tokenFile(confDir)] : [];
-  const { configuration, needs } = await validate(files, {
+  const { configuration, needs, masters } = await validate(files, {
     ...directories,
     ...request,
     tokenFiles,
@@ -101,6 +102,14 @@ export async function init(context: CommandContext): Promise<number> {
   });
   return await runOperation(context, configuration, async (operation) => {
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
+    if (inspected) {
+      const lacksWatchdogChoice = !configuration.watchdog && !options.flag("no-watchdog");
+      await requireSafeUnits(configuration, {
+        ...operation,
+        hosts: masters.map(({ host }) => host),
+        lacksWatchdogChoice,
+      });
+    }
     // The checks can take long enough for somebody to edit a file.
     const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
       .filter(({ isKept }) => !isKept);
@@ -136,6 +145,7 @@ export async function init(context: CommandContext): Promise<number> {
       needs;
     printNextStep({
       ...directories,
+      runsUnits: configuration.jobmanager.command?.units !== undefined,
       needsDeployment: installed.some(({ host }) => !host.isLocal),
       hasSystemd: inspected?.every(({ hasSystemd }) => hasSystemd) ?? usesPackageUser(directories),
     }, context);
@@ -167,6 +177,9 @@ function requestFrom(options: Options): ClusterRequest {
   if (options.flag("no-workers") && (options.flag("worker") || options.flag("worker-command"))) {
     throw new UsageError("--no-workers cannot be combined with --worker or --worker-command");
   }
+  if (options.flag("watchdog") && options.flag("no-watchdog")) {
+    throw new UsageError("--watchdog cannot be combined with --no-watchdog");
+  }
   const problems = new ProblemList();
   const properties = fromDynamicProperties(options.list("property"), problems);
   problems.throwIfAny();
@@ -185,15 +198,19 @@ function requestFrom(options: Options): ClusterRequest {
       // First, so that -D can name another device.
       ...options.flag("watchdog") ? [[KEYS.watchdog.name, "/dev/watchdog"] as const] : [],
       ...properties.map(({ key, value }) => [key, value] as const),
+      ...options.flag("unit")
+        ? [[KEYS.jobmanagerUnits.name, options.list("unit").join(" ")] as const]
+        : [],
       ...Object.entries(KEY_OPTIONS).filter(([option]) => options.flag(option))
         .map(([option, key]) => [key.name, options.text(option)!] as const),
     ],
   };
   checkWitness(request);
   const has = (key: { name: string }) => hasSetting(request.settings, key);
-  const onlyChecks = has(KEYS.hostCheck) && request.workers.length === 0 &&
+  const needsNoWorkers = [KEYS.hostCheck, KEYS.jobmanagerUnits].some(has) &&
+    request.workers.length === 0 &&
     ![KEYS.jobmanagerCommand, KEYS.taskmanagerCommand, KEYS.taskmanagerForward].some(has);
-  return onlyChecks ? { ...request, omitsWorkers: true } : request;
+  return needsNoWorkers ? { ...request, omitsWorkers: true } : request;
 }
 
 function checkWitness({ witness, masters, workers, settings }: ClusterRequest): void {
@@ -218,7 +235,7 @@ async function validate(
     tokenFiles: readonly GeneratedFile[];
     context: CommandContext;
   },
-): Promise<{ configuration: Configuration; needs: HostNeeds[] }> {
+): Promise<{ configuration: Configuration; needs: HostNeeds[]; masters: MasterDaemon[] }> {
   const { homeDir, context: { environment, printError } } = options;
   // `su` and `sudo` can keep the TMPDIR of another user, which is not writable.
   const create = () => Deno.makeTempDir().catch(() => Deno.makeTempDir({ dir: "/tmp" }));
@@ -246,8 +263,13 @@ async function validate(
     printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });
     const problems = [...loaded.problems, ...preflight.problems];
     if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
-    const usesUnits = usesPackageUser(options);
-    return { configuration, needs: await hostNeeds(configuration, { ...options, usesUnits }) };
+    const usesUnits = usesPackageUser(options) ||
+      configuration.jobmanager.command?.units !== undefined;
+    return {
+      configuration,
+      masters: await listedMasters(configuration),
+      needs: await hostNeeds(configuration, { ...options, usesUnits }),
+    };
   } finally {
     await Deno.remove(parent, { recursive: true });
   }
@@ -348,7 +370,7 @@ function usesPackageUser(directories: Directories): boolean {
 }
 
 function printNextStep(
-  place: Directories & { needsDeployment: boolean; hasSystemd: boolean },
+  place: Directories & { needsDeployment: boolean; runsUnits: boolean; hasSystemd: boolean },
   { workingDirectory, print, isSingleBinary, programFile }: CommandContext,
 ): void {
   const { confDir, homeDir } = place;
@@ -369,6 +391,7 @@ function printNextStep(
   const deploy = place.needsDeployment ? `${masterd} deploy-cluster && ` : "";
   const install = `${masterd} install-units`;
   const start = `${masterd} start-cluster --wait`;
+  if (place.runsUnits) return print(`Next: ${deploy}${install}`);
   if (!place.hasSystemd) {
     print(`On hosts with systemd, ${install} starts the cluster at each boot.`);
   } else if (usesPackageUser(place)) {

@@ -6,12 +6,14 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../../hosts/errors.ts";
 import { configuredMasters, configuredServers, configuredWorkers } from "../../../hosts/host.ts";
+import { releaseProgramUnits, requireSafeUnits } from "../../../hosts/program_units/protection.ts";
 import {
   type RestartPlan,
   RollingRestart,
   scriptRestarter,
 } from "../../../hosts/rolling_restart.ts";
 import { SystemdUnits } from "../../../hosts/systemd_restarter.ts";
+import { completeUnits } from "../../../hosts/units/cluster_units.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
@@ -36,8 +38,14 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
     const restarter = new SystemdUnits().restarter(scriptRestarter(operation), options);
     const restart = new RollingRestart({ ...options, cluster, restarter });
     await restart.check();
+    if (configuration.jobmanager.command?.units) {
+      // All hosts protect a new unit before any of them starts it.
+      await requireSafeUnits(configuration, operation);
+      await completeUnits({ ...operation, listHosts: () => plan.masters.map(({ host }) => host) });
+    }
     try {
       await restart.run();
+      await releaseProgramUnits(configuration, operation);
       return EXIT_OK;
     } catch (error) {
       if (error instanceof OperationError) operation.output.printError(`[ERROR] ${error.message}`);

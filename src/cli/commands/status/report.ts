@@ -9,6 +9,7 @@ import { sharingNote } from "../../../diagnosis/rules/standby_state.ts";
 import { stateName } from "../../../diagnosis/ensemble/server_state.ts";
 import {
   actingLeader,
+  answering,
   type ClusterSnapshot,
   type MasterAnswer,
   masterRole,
@@ -67,6 +68,7 @@ export function tables(
       masters.map((master) => masterRow(master, snapshot)),
       masterPaint(masters, style),
     ),
+    ...unitTable(snapshot, style),
     ...(workers?.hosts.length || workers?.others.size ? [workerTable(workers, style)] : []),
     ...(servers === undefined ? [] : [serverTable(servers, style)]),
     ...(failovers.length === 0 ? [] : [failoverTable(failovers, style)]),
@@ -192,13 +194,29 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
 }
 
 function programLine(snapshot: ClusterSnapshot): string[] {
-  const { program, command, virtualIps } = actingLeader(snapshot)?.status ?? {};
+  const { program, units, command, virtualIps } = actingLeader(snapshot)?.status ?? {};
   const pid = command?.pid === undefined ? "" : ` (PID ${command.pid})`;
   const parts = [
-    program && `program: ${program}${pid}`,
+    !units && program && `program: ${program}${pid}`,
     virtualIps && `virtual IP: ${listed(virtualIps)}`,
   ].filter(Boolean);
   return parts.length === 0 ? [] : [parts.join("; ")];
+}
+
+function unitTable(snapshot: ClusterSnapshot, style: Style): string[] {
+  const masters = answering(snapshot);
+  const units = new Set(
+    masters.flatMap(({ status }) => status.units ?? []).map(({ name }) => name),
+  );
+  const rows = [...units].map((
+    unit,
+  ) => [
+    unit,
+    ...masters.map(({ status }) => status.units?.find(({ name }) => name === unit)?.state),
+  ]);
+  return rows.length === 0
+    ? []
+    : [table(["UNIT", ...masters.map(({ name }) => name)], rows, styledTitles(style))];
 }
 
 function serverTable(servers: readonly ServerSnapshot[], style: Style): string {
@@ -348,6 +366,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     connection: connection.kind,
     command: command?.kind ?? null,
     commandPid: command?.pid,
+    units: answer.status.units,
     protection: command?.protection,
     commandMemoryBytes: command?.memoryBytes,
     ...facts,

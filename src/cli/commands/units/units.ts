@@ -5,7 +5,12 @@ import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import type { DaemonSettings } from "../../../hosts/daemons/settings.ts";
 import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
-import { configuredMasters, configuredServers } from "../../../hosts/host.ts";
+import { configuredMasters, configuredServers, localHost } from "../../../hosts/host.ts";
+import {
+  protectProgramUnits,
+  releaseProgramUnits,
+  requireSafeUnits,
+} from "../../../hosts/program_units/protection.ts";
 import { removeAllUnits, requireUnits } from "../../../hosts/units/cluster_units.ts";
 import { installUnits, removeUnits } from "../../../hosts/units/install.ts";
 import { installedVersion } from "../../../hosts/units/changes.ts";
@@ -52,12 +57,27 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   await completeInstallation(context);
   const settings = await localSettings(context, configuration);
   const needs = await unitNeeds(loaded, settings);
+  const masters = needs.filter(({ kind }) => kind === "standalonesession");
+  const units = masters.length > 0 ? configuration.jobmanager.command?.units : undefined;
+  if (units) {
+    if (options.includes("--user")) {
+      throw new UsageError("masterd.jobmanager.units needs system units; omit --user");
+    }
+    const hosts = masters.map(() => localHost(settings.host));
+    const code = await runOperation(
+      context,
+      configuration,
+      (operation) => requireSafeUnits(configuration, { ...operation, hosts }).then(() => EXIT_OK),
+    );
+    if (code !== EXIT_OK) return code;
+  }
   const before = await installedVersion(settings);
   const restarts = context.options.flag("restart");
   const starts = restarts || context.options.flag("start");
   if (starts) printWarnings(misspellingWarnings(loaded.given), context);
   if (restarts) await stopFormerWorkers(needs, settings);
-  await installUnits(needs, { ...settings, options });
+  await installUnits(needs, { ...settings, options: units ? [...options, "--as-root"] : options });
+  const hasProtected = units !== undefined && await protectProgramUnits(units, settings);
   return await runOperation(context, configuration, async (operation) => {
     const servers = needs.some(({ kind }) => kind === "zookeeper")
       ? await configuredServers(settings)
@@ -66,7 +86,9 @@ async function installHere(options: readonly string[], caller: CommandContext): 
     const local = { ...operation, ...plan, servers, configuration, settings };
     const started = starts ? await startLocalUnits(local) : [];
     const restarted = restarts ? await restartLocalUnits(local) : [];
-    const changed = started.length + restarted.length > 0 ||
+    const hasReleased = starts &&
+      await releaseProgramUnits(configuration, { ...operation, isLocal: true });
+    const changed = hasProtected || hasReleased || started.length + restarted.length > 0 ||
       await installedVersion(settings) !== before;
     if (isJson) caller.print(JSON.stringify({ changed, started, restarted }));
     return EXIT_OK;
@@ -79,7 +101,16 @@ export async function remove(context: CommandContext): Promise<number> {
   const keepsServers = context.options.flag("keep-zookeeper");
   if (context.options.flag("local")) {
     await removeUnits(await localSettings(context, configuration), { keepsServers });
-    return EXIT_OK;
+    // A caller on another host does the rest for all hosts.
+    if (context.environment.MASTERD_DAEMON_HOST) return EXIT_OK;
+    return await runOperation(
+      context,
+      configuration,
+      (operation) =>
+        releaseProgramUnits(configuration, { ...operation, isAll: true, isLocal: true }).then(() =>
+          EXIT_OK
+        ),
+    );
   }
   return await runOperation(context, configuration, async (operation) => {
     const { installation, signal } = operation;
@@ -91,7 +122,9 @@ export async function remove(context: CommandContext): Promise<number> {
       ...operation,
       listHosts,
     });
-    if (code === EXIT_OK) await recordRetirement(configuration, signal);
+    if (code !== EXIT_OK) return code;
+    await releaseProgramUnits(configuration, { ...operation, isAll: true });
+    await recordRetirement(configuration, signal);
     return code;
   });
 }

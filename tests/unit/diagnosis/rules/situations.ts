@@ -726,6 +726,11 @@ export const SITUATIONS: readonly [
     /^The configuration on disk differs from the one in use: masterd\.notify on b:8081$/,
   ],
   [
+    "unit-on-standby",
+    withStandby({ units: [{ name: "srv.mount", state: "stray" }] }),
+    /srv.mount on b$/,
+  ],
+  [
     "unit-mismatch",
     withStandby({ unitMismatch: { problems: ["lacks CAP_NET_ADMIN"], isUserUnit: false } }),
     /the unit of b:8081 lacks CAP_NET_ADMIN$/,

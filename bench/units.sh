@@ -1,0 +1,80 @@
+#!/usr/bin/env bash
+# What a client of the same group of units loses under masterd and under Pacemaker, both with their defaults and
+# without fencing: `tools/bench.sh units [ROUNDS]`. Needs root, and the tarball in dist.
+set -Eeuo pipefail
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
+# shellcheck source=tests/packages/hosts.sh
+source tests/packages/hosts.sh
+# shellcheck source=tests/packages/unit_group/group.sh
+source tests/packages/unit_group/group.sh
+trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"' ERR
+trap remove_group_hosts EXIT
+
+readonly EXTRA_PACKAGE="postgresql-15 pacemaker pacemaker-cli-utils" ROUNDS="${1:-3}"
+leader=
+
+masterd_settles() { run ./masterd status --wait=180; }
+masterd_moves() { run ./masterd switchover; }
+pacemaker_is_complete() { sleep 1 && on "$1" crm_mon -1 | grep 'Online:.*host1 host2 host3'; }
+pacemaker_settles() {
+  local n
+  for n in 1 2 3; do on "${n}" systemctl start pacemaker; done
+  wait_for 180 pacemaker_is_complete 1
+  on 1 crm_resource --wait
+}
+pacemaker_moves() { on 1 crm_resource --move --resource group --node "host$((leader % 3 + 1))"; }
+
+# pcs gives a systemd resource a monitor every 60 s and timeouts of 100 s, and an address a monitor every 10 s.
+install_pacemaker() {
+  local n unit nodes='' group=''
+  for n in 1 2 3; do printf -v nodes '%snode {\nname: host%s\nnodeid: %s\nring0_addr: 10.77.0.%s\n}\n' "${nodes}" "${n}" "${n}" "${n}"; done
+  for n in 1 2 3; do
+    printf 'totem {\nversion: 2\ncluster_name: bench\n}\nsystem {\nallow_knet_handle_fallback: yes\n}\nquorum {\nprovider: corosync_votequorum\n}\nnodelist {\n%s}\n' "${nodes}" |
+      on "${n}" "cat >/etc/corosync/corosync.conf; groupadd -r haclient; useradd -r -g haclient hacluster; ldconfig
+        install -d -o hacluster -g haclient /var/log/pacemaker /var/lib/pacemaker/{,cib,pengine,cores,blackbox}"
+  done
+  for unit in srv-db.mount postgresql@15-main shop nginx; do
+    group+="<primitive id='${unit/@/-}' class='systemd' type='${unit}'><operations>
+      <op id='${unit/@/-}-monitor' name='monitor' interval='60s' timeout='100s'/></operations></primitive>"
+  done
+  pacemaker_settles
+  on 1 crm_attribute --name stonith-enabled --update false
+  on 1 cibadmin --create --scope resources --xml-pipe <<<"<group id='group'>${group}
+    <primitive id='ip' class='ocf' provider='heartbeat' type='IPaddr2'>
+    <instance_attributes id='ip-options'><nvpair id='ip-address' name='ip' value='${ADDRESS}'/></instance_attributes>
+    <operations><op id='ip-monitor' name='monitor' interval='10s'/></operations></primitive></group>"
+}
+
+# Prints the longest time without a committed row.
+measure() { # PRODUCT FAULT
+  local first
+  "$1_settles" >/dev/null
+  is_served
+  leader="$(active_host)" first="$(wc -l <"${ROWS}")"
+  case "$2" in
+    switchover) "$1_moves" >/dev/null ;;
+    crash) on "${leader}" systemctl kill --kill-who main --signal KILL shop ;;
+    host-loss) power_off "${leader}" ;;
+  esac
+  [[ "$2" == crash ]] || wait_for 240 has_left "${leader}"
+  is_served
+  tail -n "+${first}" "${ROWS}" |
+    awk -v name="$*" 'NR > 1 && $2 - last > gap { gap = $2 - last } { last = $2 } END { printf "%s: %.1f s\n", name, gap / 1000 }'
+  [[ "$2" != host-loss ]] || boot "${leader}"
+}
+
+measure_all() { # PRODUCT
+  local fault
+  for _ in $(seq "${ROUNDS}"); do
+    for fault in switchover crash host-loss; do measure "$1" "${fault}"; done
+  done
+}
+
+create_group_hosts 0
+start_watchers
+install_group dist >/dev/null
+measure_all masterd
+run "./masterd status --wait=180; ./masterd stop-cluster; ./masterd remove-units" >/dev/null
+install_pacemaker >/dev/null
+measure_all pacemaker

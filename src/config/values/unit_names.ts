@@ -1,0 +1,31 @@
+import { invalidText } from "../../base/config_error.ts";
+import { UNIT_NAME } from "../../supervisor/units/presence.ts";
+
+const OTHER_TYPES = /\.(?:target|socket|timer|path|slice|scope|swap|automount|device)$/;
+/** As many as a status shows. */
+const MAX_UNITS = 20;
+
+/** Parses names of systemd units, separated by blanks or commas. Like systemctl, it adds `.service`. */
+export function parseUnitNames(text: string): string[] {
+  const units = text.split(/[\s,;"'[\]]+/).filter(Boolean).map((word) => {
+    if (OTHER_TYPES.test(word)) {
+      throw invalidText(
+        word,
+        `is neither a service nor a mount; list its services instead, which systemctl list-dependencies ${word} shows`,
+      );
+    }
+    const unit = /\.(?:service|mount)$/.test(word) ? word : `${word}.service`;
+    if (UNIT_NAME.test(unit) && !unit.includes("@.")) return unit;
+    throw invalidText(
+      word,
+      "is not the name of a unit; write for example srv-db.mount postgresql@15-main nginx",
+    );
+  });
+  const repeated = units.find((unit, index) => units.indexOf(unit) < index);
+  if (repeated) throw invalidText(repeated, "is listed twice; write it once");
+  if (units.length > 0 && units.length <= MAX_UNITS) return units;
+  throw invalidText(
+    text,
+    `does not have 1 to ${MAX_UNITS} units; write for example srv-db.mount nginx`,
+  );
+}

@@ -1,0 +1,242 @@
+/**
+ * Runs systemd units as the leader's program. The guarded command is a process that does nothing: the units can run only
+ * while it does, and its after-stop cleanup ends them. To the restart loop, the failure of a unit is the exit of a
+ * command. The guarded process outlasts that, and with it the units before the failed one.
+ * @module
+ */
+
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
+import { ignoreMissing } from "../../os/files.ts";
+import { RotatingLog } from "../../os/log/rotating_log.ts";
+import { readProcess } from "../../os/processes.ts";
+import type { RunContext } from "../command_options.ts";
+import { type CommandEnd, CommandStartError } from "../command_state.ts";
+import { probe } from "../health/probe.ts";
+import type { RunningCommand } from "../running_command.ts";
+import { Supervisor } from "../supervisor.ts";
+import { closeGate, dropInPath, openGate } from "./gate.ts";
+import { cgroupRoot, isMount, isPresent, killService } from "./presence.ts";
+import { journalOf, showUnits, STOP, systemctl } from "./systemctl.ts";
+import { type UnitFailure, UnitMonitor } from "./unit_monitor.ts";
+
+/** `changing`: systemd restarts, reloads or stops it. `stray`: it is active although this master has not started it. */
+export const UNIT_STATES = ["active", "changing", "inactive", "failed", "stray"] as const;
+
+export interface UnitStatus {
+  name: string;
+  state: typeof UNIT_STATES[number];
+}
+
+interface UnitGroupOptions {
+  units: readonly string[];
+  settings: () => { stopGraceMs: number; stopTimeoutMs?: number; readyTimeoutMs: number };
+  /** The log of the command. It gets the journal of a unit that has failed. */
+  log: RotatingLog;
+  logger: Logger;
+}
+
+const JOURNAL_TIMEOUT_MS = 2000;
+const MIN_GRACE_MS = 1000;
+
+/** Why this master must not start these units. */
+export async function unitObstacle(units: readonly string[]): Promise<string | undefined> {
+  if (!Deno.env.has("MASTERD_UNIT") || Deno.uid() !== 0 || cgroupRoot() === undefined) {
+    return "it needs a system unit, root and cgroup v2 to run units";
+  }
+  for (const unit of units) {
+    if (!await Deno.stat(dropInPath(unit)).catch(ignoreMissing)) {
+      return `${unit} lacks the drop-in file of masterd`;
+    }
+  }
+}
+
+export class UnitGroup {
+  readonly #supervisor: Supervisor;
+  readonly #options: UnitGroupOptions;
+  /** `ended` aborts when the guard has cleaned up. */
+  #guarded: { command: RunningCommand; ended: AbortSignal; wasReady?: true } | undefined;
+  #monitor: UnitMonitor | undefined;
+  #failed: string | undefined;
+  /** The stop of a failed unit and of those after it. */
+  #stopping: Promise<unknown> = Promise.resolve();
+
+  constructor(supervisor: Supervisor, options: UnitGroupOptions) {
+    this.#supervisor = supervisor;
+    this.#options = options;
+  }
+
+  get status(): UnitStatus[] {
+    const isOwn = this.#guarded !== undefined || this.#supervisor.hasWorkload;
+    const stateOf = (name: string): UnitStatus["state"] => {
+      if (this.#monitor) return this.#monitor.changing.includes(name) ? "changing" : "active";
+      if (name === this.#failed && isOwn) return "failed";
+      if (isPresent(name)) return isOwn ? "active" : "stray";
+      return name === this.#failed ? "failed" : "inactive";
+    };
+    return this.#options.units.map((name) => ({ name, state: stateOf(name) }));
+  }
+
+  /** A health check that waits for restarts and reloads. */
+  readonly probe: typeof probe = (target, options) => {
+    const attempt = (): Promise<void> => probe(target, options);
+    return this.#monitor?.check(attempt, options.signal) ?? attempt();
+  };
+
+  /** Until then, a failure stops all units, because the saved files are restored again. */
+  markReady(): void {
+    if (this.#guarded) this.#guarded.wasReady = true;
+  }
+
+  /** Like `Supervisor.start()`. The caller must call `stop()` after the last run. */
+  async start(context: RunContext, { signal }: { signal: AbortSignal }): Promise<RunningCommand> {
+    await abortable(this.#stopping, signal);
+    const guarded = this.#guarded ?? await this.#startGuarded(context, signal);
+    const { units, settings } = this.#options;
+    using either = new AnySignal([signal, guarded.ended]);
+    using limit = new TimeLimit({
+      ms: settings().readyTimeoutMs,
+      reason: new Error("ready-timeout has passed"),
+      signal: either.signal,
+    });
+    for (const unit of units) {
+      try {
+        openGate(unit, context.environment);
+        await systemctl(["start", "--", unit], limit.signal);
+        // systemd reports success for a unit whose condition has failed.
+        await systemctl(["is-active", "--", unit], limit.signal);
+      } catch (cause) {
+        signal.throwIfAborted();
+        const [error, isPermanent] = [
+          `${unit} has not started: ${describeError(cause)}`,
+          limit.signal.aborted && !either.signal.aborted,
+        ];
+        await this.#fail({ unit, error });
+        throw new CommandStartError(error, { problem: "command", isPermanent });
+      }
+    }
+    this.#failed = undefined;
+    return this.#follow(guarded.command);
+  }
+
+  /** Stops all units in reverse order. The guard kills what is left after this time. */
+  async stop(limitMs = this.#stopTimeoutMs): Promise<CommandEnd | undefined> {
+    const guarded = this.#guarded;
+    if (guarded === undefined) return undefined;
+    const isInTime = await this.#stopFrom(0, limitMs);
+    const end = await guarded.command.stop();
+    await this.#stopping;
+    return { ...end, ...!isInTime && { wasKilled: true } };
+  }
+
+  /** Reloads the services that can do that, and returns their names. */
+  async reload(signal: AbortSignal): Promise<string[]> {
+    const { units, settings } = this.#options;
+    return await abandonAfter(async (signal) => {
+      const found = await showUnits(units, { names: "CanReload", signal });
+      const able = units.filter((unit, index) =>
+        !isMount(unit) && found[index]?.CanReload === "yes"
+      );
+      for (const unit of able) await systemctl(["reload", "--", unit], signal);
+      return able;
+    }, { act: "The reload", timeoutMs: settings().readyTimeoutMs, signal });
+  }
+
+  get #stopTimeoutMs(): number {
+    const { stopGraceMs, stopTimeoutMs = stopGraceMs } = this.#options.settings();
+    return stopTimeoutMs;
+  }
+
+  async #startGuarded(
+    context: RunContext,
+    signal: AbortSignal,
+  ): Promise<{ command: RunningCommand; ended: AbortSignal }> {
+    const obstacle = await abortable(unitObstacle(this.#options.units), signal);
+    if (obstacle) {
+      throw new CommandStartError(`${obstacle}; run masterd install-units`, {
+        problem: "command",
+        isPermanent: true,
+      });
+    }
+    const command = await this.#supervisor.start(context, { signal });
+    const ended = new AbortController();
+    void command.ended.then(() => {
+      this.#guarded = undefined;
+      ended.abort(new Error("its guard has stopped the units"));
+    });
+    return this.#guarded = { command, ended: ended.signal };
+  }
+
+  #follow(command: RunningCommand): RunningCommand {
+    const { units, settings } = this.#options;
+    const monitor = this.#monitor = new UnitMonitor(
+      units,
+      () => this.#stopTimeoutMs + settings().readyTimeoutMs,
+    );
+    const stopped = new AbortController();
+    const untilEnd = async (): Promise<CommandEnd> => {
+      using either = new AnySignal([stopped.signal, this.#guarded?.ended ?? AbortSignal.abort()]);
+      const failure = await monitor.untilFailure(either.signal).catch(() => undefined);
+      this.#monitor = undefined;
+      // Without the guarded process, it is the guard that has ended the unit.
+      if (failure === undefined || !readProcess(command.pid)?.isAlive) return await command.ended;
+      await this.#fail(failure);
+      return {
+        cause: "exit",
+        code: null,
+        signal: null,
+        leftovers: 0,
+        isGone: true,
+        error: failure.error,
+      };
+    };
+    return {
+      pid: command.pid,
+      workloadId: command.workloadId,
+      ended: untilEnd(),
+      signal: (name) => command.signal(name),
+      get stopTimeoutMs() {
+        return command.stopTimeoutMs;
+      },
+      stop: async (graceMs = Math.max(settings().stopGraceMs, MIN_GRACE_MS)) => {
+        stopped.abort();
+        return await this.stop(graceMs) ?? await command.ended;
+      },
+    };
+  }
+
+  async #fail({ unit, error }: UnitFailure): Promise<void> {
+    const { units, log, logger } = this.#options;
+    this.#failed = unit;
+    logger.error("a unit has failed", { error });
+    const copyJournal = async (signal: AbortSignal): Promise<void> =>
+      await log.write(new TextEncoder().encode(await journalOf(unit, signal)));
+    await abandonAfter(copyJournal, { act: "Copying the journal", timeoutMs: JOURNAL_TIMEOUT_MS })
+      .catch((error) => logger.warn("cannot copy the journal", { unit, error }));
+    if (!this.#guarded?.wasReady) return void await this.stop();
+    const { command } = this.#guarded;
+    this.#stopping = this.#stopFrom(units.indexOf(unit), this.#stopTimeoutMs).then(async (
+      isInTime,
+    ) => isInTime || await command.stop());
+  }
+
+  /** Returns false if a service was not stopped in time. The cleanup judges all other failures. */
+  async #stopFrom(index: number, ms: number): Promise<boolean> {
+    const { units, logger } = this.#options;
+    using limit = new TimeLimit({ ms, signal: this.#guarded?.ended });
+    for (const unit of units.slice(index).toReversed()) {
+      try {
+        await systemctl([...STOP, "--", unit], limit.signal);
+        closeGate(unit);
+        // KillMode= can leave processes behind.
+        killService(unit);
+      } catch (error) {
+        logger.warn("cannot stop a unit", { unit, error: error as Error });
+        if (limit.signal.aborted) return false;
+      }
+    }
+    return true;
+  }
+}
