@@ -23,7 +23,8 @@ list_units() { run "sed -i 's/^\(masterd.jobmanager.units:\).*/\1 $*/' conf/flin
 create_network
 boot 1 2 3
 cat "$1"/masterd-*-linux-"${HOSTTYPE/aarch64/arm64}".tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
-everywhere "printf '%s\n' 'tmpfs /srv/my-data tmpfs noauto' '/dev/sdz /srv/disk ext4 noauto' >>/etc/fstab
+everywhere "echo 'tmpfs /srv/my-data tmpfs noauto' >>/etc/fstab
+  printf '[Mount]\nWhat=/dev/sdz\nWhere=/srv/disk\nOptions=noauto\n' >/etc/systemd/system/srv-disk.mount
   mkdir /srv/my-data; systemctl daemon-reload"
 
 on 2 systemctl start nginx

@@ -24,6 +24,11 @@ export async function install(cluster: Cluster): Promise<void> {
 export async function addMachine(cluster: Cluster, host: number): Promise<void> {
   await cluster.machines.call("create_machine", host, cluster.user);
   await cluster.machines.call("switch_on", host);
+  if (cluster.setup.hasUnits) {
+    await cluster.insist("cp /opt/app/app.service /etc/systemd/system && systemctl daemon-reload", {
+      host,
+    });
+  }
   if (cluster.setup.hasCommand) return;
   await cluster.insist("systemctl enable --now /opt/app/server.service", { host });
 }
@@ -53,7 +58,9 @@ function initArguments({ setup, limits }: Cluster): string[] {
   return [
     setup.masters.length === 3 ? "host1 host2 host3" : "host1 host2 --witness host3",
     `--failover-time ${limits.failoverMs}ms`,
-    setup.hasCommand && "--command '/srv/app/server 1 --config conf/app.conf' --ready 7000",
+    setup.hasUnits
+      ? "--unit app --ready 7000"
+      : setup.hasCommand && "--command '/srv/app/server 1 --config conf/app.conf' --ready 7000",
     setup.hasHooks &&
     "--before-start '/opt/app/hook.sh claim' --after-stop '/opt/app/hook.sh release'",
     setup.hasFiles && "-D masterd.jobmanager.files=/srv/app/data/",

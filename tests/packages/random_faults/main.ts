@@ -13,7 +13,9 @@ const seed = Number(Deno.env.get("SEED"));
 const earlier = Deno.env.get("EARLIER") ?? tarball;
 const { setup, steps } = drawPlan(seed, Number(Deno.env.get("STEPS") ?? 30));
 // The defaults are those of `masterd init`.
-const limits = limitsFor(Number(Deno.env.get("FAILOVER_MS") ?? (setup.hasHooks ? 6000 : 3300)));
+const limits = limitsFor(
+  Number(Deno.env.get("FAILOVER_MS") ?? (setup.hasHooks || setup.hasUnits ? 6000 : 3300)),
+);
 console.log(
   `SEED=${seed} STEPS=${steps.length} FAILOVER_MS=${limits.failoverMs}`,
   JSON.stringify(setup),

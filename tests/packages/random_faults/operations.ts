@@ -73,7 +73,7 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     cards: 2,
   },
   downgrade: {
-    isPossible: (now, host) => host === 1 && now.conditions.length === 0,
+    isPossible: (now, host) => host === 1 && now.conditions.length === 0 && !now.setup.hasUnits,
     take: (cluster) => upgrade(cluster, "earlier"),
     canRepair: canRestartAll,
     repair: (cluster) => upgrade(cluster, "current"),
@@ -98,6 +98,8 @@ function canOperateOn(now: Situation, host: number): boolean {
 }
 
 function canEdit(now: Situation, host: number): boolean {
+  // masterd does not deploy the files of a unit.
+  if (now.setup.hasUnits) return false;
   return now.setup.hasCommand && canOperateOn(now, host) &&
     !has(now, ["edit", "change", "downgrade", "remove_host"]);
 }

@@ -30,6 +30,8 @@ export interface Plan {
   steps: Step[];
 }
 
+/** Units need root, which the test uses for an address, and a release that knows them. */
+const WITH_UNITS = { hasUnits: true, hasCommand: true, hasAddress: true, hasEarlierRelease: false };
 const PAUSES = ["none", "none", "short", "short", "short", "long"] as const;
 /** By the number of conditions that last. */
 const REPAIR_PERCENT = [0, 30, 60, 85];
@@ -48,7 +50,8 @@ const STOPS: readonly StepName[] = [
 
 export function drawPlan(seed: number, length: number): Plan {
   const random = randomSource(seed);
-  const setup = drawSetup(random);
+  // Not drawn from `random`, so that the seeds that have failed keep their plans.
+  const setup = { ...drawSetup(random), ...seed % 8 === 0 && WITH_UNITS };
   const situation = { setup, conditions: firstConditions(setup) };
   const deck: StepName[] = [];
   let previous: Condition | undefined;

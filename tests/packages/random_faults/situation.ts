@@ -9,6 +9,8 @@ export interface Setup {
   masters: number[];
   /** Otherwise the program runs on all masters, and only the address moves. */
   hasCommand: boolean;
+  /** The program is a systemd unit. */
+  hasUnits?: boolean;
   hasHooks: boolean;
   hasFiles: boolean;
   hasAddress: boolean;
