@@ -367,6 +367,7 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   endCoolDown(): void {
+    this.units?.forgetFailure();
     if (this.state.value === this.#coolDown) this.state.set({ kind: "idle" });
     this.#coolDown = undefined;
   }

@@ -85,6 +85,10 @@ export class UnitGroup {
     return this.#monitor?.check(attempt, options.signal) ?? attempt();
   };
 
+  forgetFailure(): void {
+    this.#failed = undefined;
+  }
+
   /** Until then, a failure stops all units, because the saved files are restored again. */
   markReady(): void {
     if (this.#guarded) this.#guarded.wasReady = true;
