@@ -64,7 +64,7 @@ test-packages: ## Installs, upgrades and removes the packages in Debian 12 with 
 	@tests/packages/run.sh
 	@tests/packages/cluster.sh
 
-notices: ## Generates third_party after a change of Deno or a dependency; needs cargo
+notices: ## Generates third_party after a change of Deno or a dependency; needs cargo and Maven
 	@tools/deno.sh run --allow-all tools/build/notices.ts $$(tools/runtime.sh --version) 2.6.10
 
 newest: ## Checks types and runs the unit tests with the newest Deno

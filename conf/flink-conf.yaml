@@ -32,8 +32,8 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # masterd.zookeeper.tick-time: 2 s
 
 # The server that bin/zookeeper.sh starts: embedded (masterd's own server, which cannot be part of an ensemble), apache
-# or auto. auto selects embedded if zoo.cfg contains one server and Apache ZooKeeper is neither configured
-# (ZOOKEEPER_HOME) nor installed. Default: auto.
+# or auto. With auto, a single server keeps the kind of its data. A new one is embedded, unless the host has its own
+# Apache ZooKeeper (ZOOKEEPER_HOME, or Debian's package). Default: auto.
 # masterd.zookeeper.server: auto
 
 # --- State ---------------------------------------------------------------------------------------

@@ -81,7 +81,7 @@ start_zookeeper() {
   local server
   ! zookeeper_answers || return 0
   server="$("${MASTERD_BIN}" zoo-cfg --server "${zookeeper_server:-auto}")" || exit
-  [[ "${server}" == embedded ]] || "${tools}/zookeeper.sh" ensure
+  [[ "${server}" == embedded || -d "${tools}/../.tools/zookeeper" ]] || "${tools}/zookeeper.sh" host >/dev/null
   "${bin}/start-zookeeper-quorum.sh"
 }
 

@@ -1,32 +1,31 @@
 #!/usr/bin/env bash
-# Finds Apache ZooKeeper: in ZOOKEEPER_HOME if it is set, otherwise Debian's package.
-#   zookeeper.sh ensure    installs missing packages if possible
+# Provides Apache ZooKeeper for tests and benchmarks. They use the shipped one, unless ZOOKEEPER_HOME is set.
+#   zookeeper.sh ensure    installs missing packages if possible, and downloads the shipped jars
 #   zookeeper.sh packages  prints what it needs as arguments for apt.sh, one per line
-#   zookeeper.sh locate    prints its home directory, which contains bin/zkServer.sh
+#   zookeeper.sh locate    prints the directory of the shipped jars, after downloading them
+#   zookeeper.sh host      prints ZOOKEEPER_HOME, or installs Debian's package and prints its home; needs no Maven
 set -euo pipefail
 
 readonly DEBIAN_HOME=/usr/share/zookeeper
 tools="$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")"
-home="${ZOOKEEPER_HOME:-${DEBIAN_HOME}}"
-readonly tools home
+readonly tools home="${ZOOKEEPER_HOME:-${DEBIAN_HOME}}"
+of_host=(--for "Apache ZooKeeper" java=default-jre-headless)
+[[ "${home}" != "${DEBIAN_HOME}" ]] ||
+  of_host+=("${DEBIAN_HOME}/bin/zkServer.sh=zookeeper" /usr/share/java/slf4j-simple.jar=libslf4j-java)
+# The tests of migrate-zookeeper need both kinds.
+readonly wanted=("${of_host[@]}" mvn=maven)
 
-packages() {
-  printf '%s\n' --for "Apache ZooKeeper" java=default-jre-headless
-  [[ -n "${ZOOKEEPER_HOME:-}" ]] ||
-    printf '%s\n' "${DEBIAN_HOME}/bin/zkServer.sh=zookeeper" /usr/share/java/slf4j-simple.jar=libslf4j-java
-}
+packages() { printf '%s\n' "${wanted[@]}"; }
+
+locate() { "${tools}/build/zookeeper_jars.sh"; }
 
 ensure() {
-  local wanted
-  mapfile -t wanted < <(packages)
-  "${tools}/apt.sh" "${wanted[@]}" || {
-    echo "Or unpack a release of Apache ZooKeeper, set ZOOKEEPER_HOME to its directory, and put java on PATH." >&2
-    return 1
-  }
+  "${tools}/apt.sh" "${wanted[@]}"
   locate >/dev/null
 }
 
-locate() {
+host() {
+  "${tools}/apt.sh" "${of_host[@]}"
   if [[ ! -f "${home}/bin/zkServer.sh" ]]; then
     echo "Apache ZooKeeper is not in ${home}: bin/zkServer.sh is missing. Set ZOOKEEPER_HOME to the directory" >&2
     echo "of a release, or install Debian's package: sudo apt-get install zookeeper" >&2
@@ -36,9 +35,9 @@ locate() {
 }
 
 case "${1:-}" in
-  ensure | packages | locate) "$1" ;;
+  ensure | packages | locate | host) "$1" ;;
   *)
-    echo "Usage: tools/zookeeper.sh ensure|packages|locate" >&2
+    echo "Usage: tools/zookeeper.sh ensure|packages|locate|host" >&2
     exit 64
     ;;
 esac

@@ -36,6 +36,8 @@ export interface ClusterDocument {
   paused: Pause | null;
   /** The ZooKeeper servers, with their state as in `masterd quorum-status`; absent while unknown. */
   servers?: { name: string; state: string; isWitness?: boolean }[];
+  /** The ZooKeeper servers that can lose writes, and what to do; absent if there are none. */
+  notes?: string[];
   service: ServiceStatus;
   verdict: ClusterVerdict;
   /** A finding with consequences, which the page shows instead of the verdict. */

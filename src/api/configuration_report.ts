@@ -35,6 +35,8 @@ export const ConfigurationReport = v.object({
   unusable: orAbsent(validItems(Printable, MAX_NAMES)),
   /** A sentence for each certificate that expires soon. */
   expiring: orAbsent(validItems(Printable, MAX_NAMES)),
+  /** Why a ZooKeeper server of its host would not start again. */
+  serverProblems: orAbsent(validItems(Printable, MAX_NAMES)),
 });
 
 /** Whether a restart changes the command or its hooks, so that their present faults may end with it. */

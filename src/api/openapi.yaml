@@ -813,6 +813,10 @@ components:
               type: array
               description: For each file, why the next start or connection of this master would fail
               items: { type: string }
+            serverProblems:
+              type: array
+              description: Why a ZooKeeper server of its host would not start again; absent if all would
+              items: { type: string }
             expiring:
               type: array
               description: A sentence for each certificate that expires soon
@@ -1110,6 +1114,10 @@ components:
         program: { $ref: "#/components/schemas/Program" }
         units: { $ref: "#/components/schemas/Units" }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
+        notes:
+          type: array
+          description: The ZooKeeper servers that can lose writes, and what to do; absent if there are none
+          items: { type: string }
         servers:
           type: array
           description: The ZooKeeper servers; absent while unknown

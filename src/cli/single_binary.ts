@@ -7,7 +7,7 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { listed } from "../base/text/phrases.ts";
 import { quoted } from "../base/text/shell_word.ts";
-import { installFile, writeBundledFiles } from "../hosts/bundled_files.ts";
+import { installFile, writeBundledFiles, writeJars } from "../hosts/bundled_files.ts";
 import { realPath } from "../hosts/daemons/settings.ts";
 import { sha256Of } from "../hosts/deploy/manifest.ts";
 import { PATH_COPY_FILE } from "../hosts/deploy/path_copy.ts";
@@ -16,6 +16,7 @@ import { ifExists } from "../os/files.ts";
 import { isProgramDirectory, isSystemDirectory, SYSTEM } from "../os/own_program.ts";
 import type { CommandContext } from "./command_context.ts";
 import { findDirectories, isConfDir } from "./configuration_files.ts";
+import { JARS_DIRECTORY } from "../zookeeper_daemon/shipped_jars.ts";
 
 /** Writes what the installation lacks, if this is the single binary. `isNew`: the caller will write a configuration. */
 export async function completeInstallation(
@@ -93,6 +94,7 @@ async function provideFiles(homeDir: string, { printError }: CommandContext): Pr
   if (ifExists(() => Deno.lstatSync(join(homeDir, "bin")))?.isSymlink) return;
   const { BUNDLED_FILES } = await import("../hosts/bundled_file_list.ts");
   const { written, kept, outdated } = writeBundledFiles(BUNDLED_FILES, homeDir);
+  writeJars(join(homeDir, JARS_DIRECTORY));
   const directories = [...new Set(written.map((path) => path.split("/")[0]!))];
   if (written.length > 0) printError(`Unpacked ${listed(directories)} in ${homeDir}.`);
   // An outdated script can break a command, so each one names it. Other files are named once, after an upgrade.

@@ -22,6 +22,7 @@ const COUNTERPARTS: Readonly<Record<string, string>> = {
   "reload": onEachHost("masterd reload --local"),
   "logs": onEachHost("masterd logs localhost"),
   "rolling-restart": RESTART,
+  "migrate-zookeeper": "run `masterd migrate-zookeeper --local` on one host at a time",
   "deploy-cluster": `copy the configuration yourself, and ${RESTART}`,
   "upgrade": `copy the new version yourself, and ${RESTART}`,
   "remove-host": "run `masterd remove-host HOST --local` on that host, or on another if it is dead",

@@ -20,6 +20,7 @@ import type { MasterStatus } from "./collect/master_status.ts";
 import { type ClusterSnapshot, masterName, type MasterSnapshot } from "./snapshot.ts";
 import { shortText } from "../base/text/printable.ts";
 import { judgeService, unknownService } from "./service.ts";
+import { serverNotes } from "./ensemble/versions.ts";
 
 /** What the API adds to a snapshot. */
 export interface DocumentOptions {
@@ -43,6 +44,7 @@ export function clusterDocument(
 ): ClusterDocument {
   const { clusterId, election: { history = [], pause }, masters, servers } = snapshot;
   const leader = leaderStatus(snapshot, own);
+  const notes = serverNotes(snapshot);
   return {
     clusterId,
     answeredBy: { host: own.node.host, port: own.node.webuiPort },
@@ -64,6 +66,7 @@ export function clusterDocument(
     paused: pause ?? null,
     ...(servers &&
       { servers: servers.map((server) => ({ ...server, state: stateName(server.state) })) }),
+    ...(notes.length > 0 && { notes }),
     service: own.role === "stopping"
       ? unknownService("this master is stopping")
       : judgeService(snapshot),

@@ -38,6 +38,9 @@ export interface ClusterSnapshot {
   clocks?: readonly Clock[];
   storage?: StorageCheck;
   host?: HostCheck;
+  /** Why a ZooKeeper server of this host would not start again; only doctor knows that. */
+  serverProblems?: readonly string[];
+  localServerNotes?: readonly string[];
 }
 
 /** The election as ZooKeeper, or a factory module, describes it. */

@@ -14,6 +14,7 @@ import { SHARE_PRINCIPAL } from "./review.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 import type { SupervisorReport } from "./supervisor_report.ts";
 import { counted, listed } from "../base/text/phrases.ts";
+import { ZOOKEEPER_WOULD_NOT_START } from "../diagnosis/rules/restart_rules.ts";
 
 type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
 
@@ -111,6 +112,7 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   ...JOB_RULES,
   APPLICATION_WITHOUT_JOB,
   ...CHANGE_RULES,
+  ZOOKEEPER_WOULD_NOT_START,
   rule({
     name: "slow-failover",
     severity: "warning",

@@ -1,7 +1,7 @@
 import { dirname } from "node:path";
 import { EXIT_NO_PROGRAM } from "../base/exit_codes.ts";
 import { distinctHosts, type Host, type ServerDaemon } from "../hosts/host.ts";
-import { HostCalls, type HostCommand } from "../hosts/host_calls.ts";
+import { callHost, HostCalls, type HostCommand } from "../hosts/host_calls.ts";
 import type { Installation, Operation } from "../hosts/installation.ts";
 import { type HostFailure, pipeToShell, runShell } from "../hosts/ssh.ts";
 import { quoted } from "../base/text/shell_word.ts";
@@ -83,6 +83,16 @@ export async function controlServers(
   );
   calls.printSummary();
   return calls.exitCode;
+}
+
+export function restartServer(
+  { host, id }: ServerDaemon,
+  operation: Operation,
+): Promise<HostFailure | undefined> {
+  const calls = ["stop", "start"].map((verb) =>
+    daemonCall(verb, { kind: "zookeeper", host, instance: id }, operation.installation)
+  );
+  return callHost({ host, command: calls.join(" && ") }, operation);
 }
 
 function daemonCall(

@@ -6,6 +6,7 @@ import {
   registerBuildInfo,
   registerFindings,
   registerGauges,
+  registerOutdatedServers,
 } from "../master/metrics/gauges.ts";
 import { registerProcessMetrics } from "../master/metrics/process_gauges.ts";
 import { type FlinkSnapshot, isReady, type JobManagerSnapshot } from "./snapshot.ts";
@@ -47,6 +48,7 @@ export class FlinkMetrics {
   readonly registry: Registry = new Registry();
   readonly #updateGauges = registerGauges(this.registry, FLINK_GAUGES);
   readonly #updateFindings = registerFindings(this.registry);
+  readonly #updateServers = registerOutdatedServers(this.registry);
   readonly #updateProcess = registerProcessMetrics(this.registry);
   readonly #jobs = new Gauge({
     name: "masterd_flink_jobs",
@@ -67,6 +69,7 @@ export class FlinkMetrics {
   async read(facts: Facts): Promise<MetricsText> {
     this.#updateGauges(facts);
     this.#updateFindings(facts.findings);
+    this.#updateServers(facts.snapshot.servers);
     this.#updateProcess();
     this.#restarts.reset();
     this.#restarts.inc(facts.report.restarts);

@@ -2,6 +2,7 @@ import type { Finding } from "../diagnosis/rules/finding.ts";
 import { openFailures } from "./failed_jobs.ts";
 import { judgeFlinkService } from "./service.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
+import { serverNotes } from "../diagnosis/ensemble/versions.ts";
 
 /** What `status --json`, `doctor --json` and the status port show. */
 export function statusDocument(
@@ -21,6 +22,7 @@ export function statusDocument(
     jobs: jobs ?? null,
     failedJobs: openFailures({ jobs, failedJobs }),
     application: application ?? null,
+    notes: serverNotes(snapshot),
   };
 }
 

@@ -7,6 +7,8 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ifExists, writeDraft } from "../os/files.ts";
 import { formatSums, parseSums } from "./deploy/manifest.ts";
+import { JAR_LIST, readContainedJars } from "../zookeeper_daemon/shipped_jars.ts";
+import { OperationError } from "./errors.ts";
 
 /** Texts by their path in an installation. */
 export type BundledFiles = Readonly<Record<string, string>>;
@@ -47,13 +49,44 @@ export function writeBundledFiles(
   return { written, kept, outdated };
 }
 
-/** Writes a text, or copies a program, so that no other process and no power failure leaves a part of it. */
+/**
+ * Writes the jars that the single binary contains, unless they are there, and returns their paths. A running server
+ * keeps the files that it has opened, because none is overwritten in place.
+ */
+export function writeJars(directory: string): string[] {
+  const files = readContainedJars();
+  if (files.size === 0) return [];
+  const read = (name: string) => ifExists(() => Deno.readFileSync(join(directory, name)));
+  const sums = parseSums(new TextDecoder().decode(files.get(JAR_LIST)));
+  if (
+    sums.size !== files.size - 1 ||
+    [...sums].some(([name, sum]) => sumOf(files.get(name) ?? "") !== sum)
+  ) {
+    throw new OperationError(
+      `${Deno.execPath()} is damaged: its jars do not match their checksums.`,
+    );
+  }
+  for (const [name, bytes] of files) {
+    if (sumOf(read(name) ?? "") !== (sums.get(name) ?? sumOf(bytes))) {
+      installFile(join(directory, name), { bytes });
+    }
+  }
+  for (const { name } of Deno.readDirSync(directory)) {
+    if (name.endsWith(".jar") && !sums.has(name)) {
+      ifExists(() => Deno.removeSync(join(directory, name)));
+    }
+  }
+  return [...sums.keys()].map((name) => join(directory, name));
+}
+
+/** Writes a text or bytes, or copies a program, so that no other process and no power failure leaves a part of it. */
 export function installFile(
   path: string,
-  { text = "", program }: { text?: string; program?: string },
+  { text = "", bytes, program }: { text?: string; bytes?: Uint8Array; program?: string },
 ): void {
   createDirectory(dirname(path));
   using draft = writeDraft(path, text, {});
+  if (bytes) Deno.writeFileSync(draft.path, bytes);
   if (program) Deno.copyFileSync(program, draft.path);
   setAccess(draft.path, program || path.endsWith(".sh") && text.startsWith("#!") ? 0o755 : 0o644);
   using file = Deno.openSync(draft.path);
@@ -61,8 +94,8 @@ export function installFile(
   Deno.renameSync(draft.path, path);
 }
 
-export function sumOf(text: string): string {
-  return createHash("sha256").update(text).digest("hex");
+export function sumOf(content: string | Uint8Array): string {
+  return createHash("sha256").update(content).digest("hex");
 }
 
 function createDirectory(path: string): void {

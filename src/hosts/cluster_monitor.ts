@@ -3,7 +3,7 @@ import { collectStatus, statusForRestart, waitUntilHealthy } from "../diagnosis/
 import { ClusterCollector } from "../diagnosis/collect/cluster_collector.ts";
 import { stateName } from "../diagnosis/ensemble/server_state.ts";
 import { surveyQuorum } from "../diagnosis/ensemble/survey.ts";
-import { evaluateQuorum } from "../diagnosis/ensemble/verdict.ts";
+import { evaluateQuorum, isWeighted } from "../diagnosis/ensemble/verdict.ts";
 import { failsafeLeader } from "../diagnosis/rules/failsafe_rules.ts";
 import { answering, type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
@@ -21,6 +21,7 @@ import type { Operation } from "./installation.ts";
 import { poll } from "../base/async/delay.ts";
 import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
 import { judgeService } from "../diagnosis/service.ts";
+import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -55,7 +56,13 @@ export interface ClusterLeadership {
 export interface EnsembleState {
   readonly hasQuorum: boolean;
   /** By server ID. `name` is the state as `masterd quorum-status` prints it. */
-  readonly servers: ReadonlyMap<number, { readonly name: string; readonly isServing: boolean }>;
+  readonly servers: ReadonlyMap<number, {
+    readonly name: string;
+    readonly isServing: boolean;
+    readonly version?: string;
+    /** Whether the others are not known to form a quorum, even if all of them serve. */
+    readonly mayBeNeeded?: boolean;
+  }>;
 }
 
 const REQUEST_TIMEOUT_MS = 3000;
@@ -127,23 +134,7 @@ export async function monitorCluster(
         return undefined;
       }),
     markOperation: () => openOperation(configuration, { signal }),
-    async ensemble() {
-      const zooCfg = await loadZooCfg(installation.confDir, installation);
-      const servers = await surveyQuorum(zooCfg, {
-        isLocal: localHostTest(),
-        tls: configuration.zookeeper.tls,
-        limitMs: REQUEST_TIMEOUT_MS,
-        signal,
-      });
-      return {
-        hasQuorum: evaluateQuorum(zooCfg, servers).hasQuorum,
-        servers: new Map(
-          servers.map((
-            { id, state },
-          ) => [id, { name: stateName(state), isServing: state.kind === "serving" }]),
-        ),
-      };
-    },
+    ensemble: () => readEnsemble(configuration, { installation, signal }),
     async switchOver(wantedMs, { isForced, skipsValidation }) {
       const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);
       try {
@@ -169,4 +160,42 @@ export async function monitorCluster(
       await collector[Symbol.asyncDispose]();
     },
   };
+}
+
+/** Asks the servers of conf/zoo.cfg. */
+export async function readEnsemble(
+  { zookeeper: { tls } }: Configuration,
+  { installation, signal }: Pick<Operation, "installation" | "signal">,
+): Promise<EnsembleState> {
+  const zooCfg = await loadZooCfg(installation.confDir, installation);
+  const servers = await surveyQuorum(zooCfg, {
+    isLocal: localHostTest(),
+    tls,
+    limitMs: REQUEST_TIMEOUT_MS,
+    signal,
+  });
+  const hasSpare = servers.filter(({ isObserver }) => !isObserver).length >= 3 &&
+    !isWeighted(zooCfg);
+  return {
+    hasQuorum: evaluateQuorum(zooCfg, servers).hasQuorum,
+    servers: new Map(servers.map(({ id, state, isObserver }) => [id, {
+      name: stateName(state),
+      isServing: state.kind === "serving",
+      version: state.kind === "serving" ? state.version : undefined,
+      mayBeNeeded: !isObserver && !hasSpare,
+    }])),
+  };
+}
+
+/** Names the command that replaces old servers of conf/zoo.cfg, because no upgrade or restart does that. */
+export async function reportOldServers(
+  configuration: Configuration,
+  operation: Operation,
+): Promise<void> {
+  // A cluster without servers of its own needs no zoo.cfg.
+  const { servers } = await readEnsemble(configuration, operation).catch(() => undefined) ?? {};
+  if (servers === undefined || servers.size < 2) return;
+  for (const note of versionNotes([...servers.values()].map(({ version }) => ({ version })))) {
+    operation.output.print(`${note.sentence}; ${note.advice}.`);
+  }
 }

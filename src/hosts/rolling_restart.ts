@@ -388,7 +388,7 @@ function isActive(role: MasterRole | undefined): boolean {
   return role === "leader" || role === "standby";
 }
 
-function ensembleProblems(
+export function ensembleProblems(
   { hasQuorum, servers }: EnsembleState,
   required: readonly ServerDaemon[],
 ): string[] {

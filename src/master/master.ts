@@ -136,7 +136,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
       configuration: drift &&
         (() => drift.report().then((report) => running?.withMissingFile(report) ?? report)),
       cluster: watch.calls,
-      metrics: async () => metrics.read(await watch.findings()),
+      metrics: async () => metrics.read(await watch.findings(), watch.servers()),
       switchovers,
       program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
       member: () => member,

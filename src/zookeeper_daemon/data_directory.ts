@@ -3,6 +3,10 @@ import { ConfigError } from "../base/config_error.ts";
 import { createDirectory, fileError } from "../base/file_error.ts";
 import { StartError } from "../base/start_error.ts";
 import { replaceFile as replaceAnyFile, writeDraft } from "../os/files.ts";
+import type { DataDirectories } from "../config/zoo_cfg/apache_server.ts";
+import { findZooServer, type ZooCfg } from "../config/zoo_cfg/zoo_cfg.ts";
+import { shareHost } from "../config/zoo_cfg/ports.ts";
+import { localHostTest } from "../config/local_host.ts";
 
 /** The file with the ID of the server that owns a data directory. */
 const MARK = "myid";
@@ -10,6 +14,27 @@ const MARK = "myid";
 export const CONTENTS = ["version-2", "masterd-zookeeper"];
 /** The text that Debian's package installs as `myid`. ZooKeeper accepts only a number. */
 const PLACEHOLDER = /^replace this text /i;
+
+/** The data directories of a server on this host. */
+export async function dataDirectoriesOf(
+  zooCfg: ZooCfg,
+  { peerId: id, homeDir, isInstalled }: { peerId: number; homeDir: string; isInstalled: boolean },
+): Promise<DataDirectories> {
+  const peer = findZooServer(zooCfg, id);
+  const isLocal = localHostTest();
+  // A server that is being installed here runs on this host, even if the file contains an unknown name for it.
+  const isHere = isInstalled || (peer !== undefined && isLocal(peer.host));
+  const hasNeighbours = peer !== undefined &&
+    zooCfg.servers.some((other) =>
+      other !== peer && (shareHost(peer, other) || isHere && isLocal(other.host))
+    );
+  const ownDirectory = (directory: string) => findDataDirectory(directory, { id, hasNeighbours });
+  const dataDir = zooCfg.dataDir === undefined
+    ? join(homeDir, "state", `zookeeper-${id}`)
+    : await ownDirectory(zooCfg.dataDir);
+  if (zooCfg.dataLogDir === undefined) return { dataDir };
+  return { dataDir, dataLogDir: await ownDirectory(zooCfg.dataLogDir) };
+}
 
 /**
  * Returns the data directory of a server: the one in zoo.cfg or, if several servers of the file run on one

@@ -4,15 +4,14 @@ import { fileError } from "../base/file_error.ts";
 import { listDirectory } from "../os/files.ts";
 
 /** The subdirectory of the dataDir in zoo.cfg for the embedded server. */
-const EMBEDDED = "masterd-zookeeper";
+export const EMBEDDED = "masterd-zookeeper";
 /** The subdirectory that Apache ZooKeeper uses. */
-const APACHE = "version-2";
+export const APACHE = "version-2";
 const KEY = "masterd.zookeeper.server";
 
 /** The data directory of the embedded server; throws if the dataDir contains data of Apache ZooKeeper. */
 export async function embeddedDirectory(dataDir: string): Promise<string> {
-  const files = await namesIn(join(dataDir, APACHE));
-  if (files.some((name) => /^(?:log|snapshot)\./.test(name))) {
+  if (await hasApacheData(dataDir)) {
     throw refusal(
       `${dataDir} contains data of Apache ZooKeeper (${APACHE}), which the embedded server cannot ` +
         `read: set ${KEY}: apache, or name another dataDir in zoo.cfg`,
@@ -25,11 +24,19 @@ export async function embeddedDirectory(dataDir: string): Promise<string> {
 
 /** Throws if the dataDir contains data of the embedded server, which Apache ZooKeeper would ignore. */
 export async function refuseEmbeddedData(dataDir: string): Promise<void> {
-  if ((await namesIn(join(dataDir, EMBEDDED))).length === 0) return;
+  if (!await hasEmbeddedData(dataDir)) return;
   throw refusal(
     `${dataDir} contains data of masterd's embedded server (${EMBEDDED}), which Apache ZooKeeper ` +
       `cannot read: set ${KEY}: embedded, or name another dataDir in zoo.cfg`,
   );
+}
+
+export async function hasApacheData(dataDir: string): Promise<boolean> {
+  return (await namesIn(join(dataDir, APACHE))).some((name) => /^(?:log|snapshot)\./.test(name));
+}
+
+export async function hasEmbeddedData(dataDir: string): Promise<boolean> {
+  return (await namesIn(join(dataDir, EMBEDDED))).length > 0;
 }
 
 function namesIn(directory: string): Promise<string[]> {

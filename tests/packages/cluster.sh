@@ -15,16 +15,18 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user single_binary faults dead_disks stalled_disk floating_ip unit_setup unit_group systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout peak_load
+  (($# > 0)) || set -- tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout peak_load
   if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(single_binary|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(single_binary|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
-  export EARLIER
+  [[ " $* " != *" shipped_zookeeper "* ]] ||
+    WITHOUT_JARS="${WITHOUT_JARS:-$(tests/packages/random_faults/earlier_release.sh 51bb9925)}"
+  export EARLIER WITHOUT_JARS
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)

@@ -56,11 +56,24 @@ survive_power_failure() { # CLUSTER
   masterd status --wait 300
 }
 
+switch_under_job() {
+  local runs origin
+  runs="$(count_runs)"
+  on 2 "pgrep -f '[m]asterd-jars/zookeeper-'"
+  for origin in host shipped; do
+    [[ "$(masterd migrate-zookeeper --to "${origin}")" == *"Switched: 3 servers." ]]
+    masterd status --wait 300
+  done
+  (($(count_runs) == runs))
+  echo "ok: the job kept running while its servers moved to Flink's ZooKeeper and back"
+}
+
 test_session() {
   masterd install-units
   run bin/flink run --detached lib/ending-job.jar /srv/shared/runs
   survive_power_failure "session cluster"
   masterd quorum-status
+  switch_under_job
   run "bin/flink cancel $(masterd status | awk '$1 == "ending" { print $NF }')"
   masterd stop-cluster
   rm -r "${shared}/checkpoints"

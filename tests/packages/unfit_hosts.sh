@@ -40,14 +40,13 @@ done
 
 on 1 mv /usr/bin/tar /root
 refuses 1 'tar is missing.*install tar'
-[[ "$(on 1 "${init}" 2>&1 || true)" == *"host3: note: ZooKeeper 3.8.0 can lose"* ]]
 on 1 mv /root/tar /usr/bin
 
 # The names in Debian 11. OLD_ZOOKEEPER_JAR can supply the real content.
-unpack_zookeeper 2 /opt/zookeeper
+on 2 "echo 'export ZOOKEEPER_HOME=/usr/share/zookeeper' >>.bash_profile"
 on 2 'cd /usr/share/java && mv zookeeper-3*.jar zookeeper-3.4.13.jar && cat >zookeeper.jar' <"${OLD_ZOOKEEPER_JAR:-/dev/null}"
-refuses 2 'older than 3.5'
-follow_advice 2
+refuses 2 'older than 3.5; unset ZOOKEEPER_HOME'
+on 2 sed -i /ZOOKEEPER_HOME/d .bash_profile
 
 unpack_zookeeper 3 /root/zookeeper
 on 3 "echo 'export ZOOKEEPER_HOME=/root/zookeeper' >>.bash_profile"
@@ -67,9 +66,9 @@ done
 init+=" $(grep -o -- '-D [^ ]*' <<<"${finding}")"
 
 on 1 "${init} && masterd deploy-cluster && masterd install-units"
-for n in 2 3; do on "${n}" "pgrep -f '[/]opt/zookeeper/lib'"; done
+on 3 "pgrep -f '[/]opt/zookeeper/lib'"
 on 1 "masterd switchover host3:8081 && masterd status --wait=120"
 echo "ok: the cluster runs after following the advice"
 
-[[ "$(on 1 masterd doctor || true)" == *"note: ZooKeeper 3.8.0 at host1:2181, host2:2181 and host3:2181 can lose"* ]]
+[[ "$(on 1 masterd doctor || true)" == *"note: ZooKeeper 3.8.0 at host3:2181 can lose"* ]]
 echo "ok: doctor names the version of Debian 12"

@@ -48,12 +48,14 @@ class Clone implements AsyncDisposable {
       await clone.write(path, "");
     }
     await clone.write("deno.json", JSON.stringify({ version: "1.2.3", lock: true }, undefined, 2));
-    await clone.write("tools/deno.sh", '#!/bin/bash\necho "SBOM of ${*: -1}"\n', 0o755);
+    await clone.write("tools/deno.sh", '#!/bin/bash\necho "SBOM of ${*: -2:1}"\n', 0o755);
     await clone.write(
       "tools/build/launcher.sh",
       '#!/bin/sh\nmkdir "$1"; echo "launcher for $2" >"$1/masterd"; chmod +x "$1/masterd"\n',
       0o755,
     );
+    await clone.write("tools/build/zookeeper_jars.sh", "#!/bin/sh\necho fake/jars\n", 0o755);
+    await clone.write("fake/jars/zookeeper.jar", "");
     await clone.write("tools/build/binary.sh", BUILD, 0o755);
     await clone.write("tools/build/denort.sh", DENORT, 0o755);
     await clone.write("fake/uname", '#!/bin/sh\necho "${MACHINE-x86_64}"\n', 0o755);

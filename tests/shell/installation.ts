@@ -126,9 +126,9 @@ export function flinkConf(changes: Record<string, string> = {}): string {
   return lines(...Object.entries(settings).map(([key, value]) => `${key}: ${value}`));
 }
 
-/** Contains the command line of tools/masterd.sh, because the scripts run without this environment. */
-async function fakeBinary(): Promise<string> {
-  const words = [
+/** The command line of tools/masterd.sh, because the scripts run without this environment. */
+export async function realProgram(): Promise<string[]> {
+  return [
     "env",
     `DENO_DIR=${Deno.env.get("DENO_DIR") ?? join(repository, ".cache", "deno")}`,
     "DENO_NO_UPDATE_CHECK=1",
@@ -139,7 +139,11 @@ async function fakeBinary(): Promise<string> {
     "--no-prompt",
     ...(await run(join(repository, "tools", "permissions.sh"))).lines,
     resolve(repository, Deno.env.get("MASTERD_MAIN") ?? "main.ts"),
-  ].map((word) => `'${word.replaceAll("'", "'\\''")}'`);
+  ];
+}
+
+async function fakeBinary(): Promise<string> {
+  const words = (await realProgram()).map((word) => `'${word.replaceAll("'", "'\\''")}'`);
   const script = await readFile(join(fixtures, "masterd"), "utf8");
   return script.replace("real_program=()", () => `real_program=(${words.join(" ")})`);
 }

@@ -95,7 +95,6 @@ for (
 for (
   const [what, environment, code, message] of [
     ["an invalid heap size", { ZK_HEAP: "1g" }, 78, /ZK_HEAP=1g is not a number of megabytes/],
-    ["no Java", { JAVA_HOME: "/nowhere" }, 1, /Cannot run \/nowhere\/bin\/java: set JAVA_HOME/],
     [
       "no ZooKeeper",
       { ZOOKEEPER_HOME: "/nowhere" },

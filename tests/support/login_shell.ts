@@ -1,5 +1,5 @@
 import { tmpdir } from "node:os";
-import { testTimeout } from "./test_timeout.ts";
+import { TEST_TIMEOUT_MS } from "./test_timeout.ts";
 
 /** The exit code and output of a script. */
 export interface Outcome {
@@ -12,13 +12,15 @@ export interface Outcome {
 export interface RunOptions {
   environment?: Record<string, string>;
   directory?: string;
+  /** For a command that waits for several events. */
+  timeoutMs?: number;
 }
 
 /** Runs a command with only the environment of a login shell. */
 export async function run(
   file: string,
   args: string[] = [],
-  { environment, directory }: RunOptions = {},
+  { environment, directory, timeoutMs = TEST_TIMEOUT_MS }: RunOptions = {},
 ): Promise<Outcome> {
   const { code, stdout, stderr } = await new Deno.Command(file, {
     args,
@@ -26,7 +28,7 @@ export async function run(
     env: loginEnvironment(environment),
     cwd: directory ?? tmpdir(),
     stdin: "null",
-    signal: testTimeout(),
+    signal: AbortSignal.timeout(timeoutMs),
   }).output();
   const text = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
   return { code, lines: text(stdout).split("\n").slice(0, -1), errors: text(stderr) };

@@ -1,14 +1,16 @@
+import { resolve } from "node:path";
+
 /** The programs and files that Apache ZooKeeper needs to start. */
 export interface ZooKeeperInstallation {
   java: string;
   classPath: readonly string[];
 }
 
-const DEBIAN_HOME = "/usr/share/zookeeper";
+export const DEBIAN_HOME = "/usr/share/zookeeper";
 const DEBIAN_JARS = "/usr/share/java";
 
 /**
- * The release under `ZOOKEEPER_HOME`, or Debian's packages.
+ * The release under `ZOOKEEPER_HOME`, which may be Debian's, or else the shipped one.
  * @throws {Error} naming the package or variable that is missing.
  */
 export function findZooKeeper(home = Deno.env.get("ZOOKEEPER_HOME")): ZooKeeperInstallation {
@@ -41,8 +43,9 @@ export function debianJar(name: string, debianPackage: string): string {
 }
 
 function findClassPath(home: string | undefined): string[] {
-  if (home && hasReleaseLayout(home)) return [`${home}/*`, `${home}/lib/*`];
-  if (home && home !== DEBIAN_HOME) {
+  if (!home) return shippedJars();
+  if (hasReleaseLayout(home)) return [`${home}/*`, `${home}/lib/*`];
+  if (home !== DEBIAN_HOME) {
     throw new Error(`Cannot use ZOOKEEPER_HOME ${home}: no lib/zookeeper-*.jar in it`);
   }
   const jar = `${DEBIAN_JARS}/zookeeper.jar`;
@@ -55,6 +58,16 @@ function findClassPath(home: string | undefined): string[] {
   // Debian's jar references all its dependencies except a logging backend and those for TLS.
   const tls = ["netty-codec", "netty-resolver"].map((name) => debianJar(name, "libnetty-java"));
   return [jar, debianJar("slf4j-simple", "libslf4j-java"), ...tls];
+}
+
+function shippedJars(): string[] {
+  const directory = resolve(import.meta.dirname!, "../../.tools/zookeeper");
+  if (!exists(directory)) {
+    throw new Error("Cannot find Apache ZooKeeper: run tools/zookeeper.sh ensure");
+  }
+  return Deno.readTextFileSync(`${directory}/SHA256SUMS`).match(/\S+\.jar/g)!.map((name) =>
+    `${directory}/${name}`
+  );
 }
 
 function hasReleaseLayout(home: string): boolean {

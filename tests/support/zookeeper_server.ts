@@ -168,6 +168,7 @@ export class ZooKeeperServer implements AsyncDisposable {
     const { java, classPath } = findZooKeeper(this.#home);
     return [
       java,
+      "-Dzookeeper.fips-mode=false",
       ...this.#jvmOptions,
       "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
       "-cp",

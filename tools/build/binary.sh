@@ -17,6 +17,7 @@ readonly bundle="${output%/*}/bundle"
 target=()
 compiler=
 base=
+jars=
 
 choose_machine() { # MACHINE
   case "$1" in
@@ -53,6 +54,24 @@ choose_base() { # MACHINE
   echo "Base of the binary: ${base} (SHA-256 verified)"
 }
 
+# Files that Deno embeds take memory in every process. Bytes behind the base are never loaded, so the jars go there,
+# and src/zookeeper_daemon/shipped_jars.ts gets their positions.
+append_jars() {
+  local LC_ALL=C index
+  index="$(stat -L -c %s "${DENORT_BIN}")$(cd -- "${jars}" && stat --printf ' %n:%s' -- *)"
+  sed -i "s|\"@masterd-jars@\"|\"@masterd-jars@ ${index}\"|" "${bundle}"/*.js
+  touch --date=@0 "${bundle}"/*.js
+  trap 'rm -f -- "${output}.base"' EXIT
+  cat -- "${DENORT_BIN}" "${jars}"/* >"${output}.base"
+  jars_offset="${index%% *}" DENORT_BIN="${output}.base"
+}
+
+# A binary for another architecture gets no other test.
+check_jars() {
+  cmp --ignore-initial="${jars_offset}" --bytes=$(($(stat -c %s "${DENORT_BIN}") - jars_offset)) "${DENORT_BIN}" "${output}" ||
+    { echo "deno compile has moved or changed the jars in ${output}" >&2 && return 1; }
+}
+
 compile() {
   local flags
   mapfile -t flags < <("${tools}/build/runtime_flags.sh")
@@ -75,14 +94,17 @@ check_binary() {
 main() {
   local machine="${1:-$(uname -m)}"
   choose_machine "${machine}"
+  jars="$("${tools}/build/zookeeper_jars.sh" --optional)"
   choose_base "${machine}"
   mkdir -p "${output%/*}"
   rm -rf "${output}" "${bundle}"
   [[ -n "${TEST_BINARY:-}" ]] || "${deno}" check --frozen main.ts
   "${tools}/build/bundle.sh" "${bundle}" "${compiler}" "${base}"
+  [[ -z "${jars}" ]] || append_jars
   compile
+  [[ -z "${jars}" ]] || check_jars
   check_binary
-  [[ "${output}" != dist/masterd ]] || "${deno}" run --quiet --allow-all "${tools}/build/failover_check.ts" "${output}"
+  [[ "${output}" != dist/masterd ]] || "${deno}" run --quiet --allow-all "${tools}/build/failover_check.ts" "${output}" "${jars}"
 }
 
 main "$@"

@@ -8,8 +8,9 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=tools/build/package/files.sh
 source tools/build/package/files.sh
 
-readonly SOURCES=(main.ts src types deno.json deno.lock tools)
+readonly SOURCES=(main.ts src types deno.json deno.lock tools third_party)
 work=
+jars=
 
 copy_files() { # DIRECTORY MACHINE
   local binary=dist/masterd
@@ -23,6 +24,7 @@ copy_files() { # DIRECTORY MACHINE
     # An existing binary may have failed its test.
     tools/build/binary.sh "$2"
     install -D "${binary}" "$1/masterd"
+    install -D -m 644 -t "$1/bin/lib/zookeeper" "${jars}"/*
   fi
   copy_shipped_files "$1"
   project_version >"$1/VERSION"
@@ -46,6 +48,7 @@ main() { # [MACHINE]
   local machine
   [[ "${PROGRAM:-launcher}" == @(binary|launcher) ]] || { echo "PROGRAM must be binary or launcher" >&2 && exit 64; }
   tools/apt.sh git=git
+  jars="$(tools/build/zookeeper_jars.sh)"
   mkdir -p dist
   rm -f dist/masterd-*.tar.gz dist/masterd-*.tar.gz.sha256
   work="$(mktemp -d dist/pack.XXXXXX)"

@@ -1,5 +1,6 @@
 /**
- * Tests a binary with one failover: `failover_check.ts BINARY`. A build may use a runtime on which no other test has run.
+ * Tests a binary with one failover: `failover_check.ts BINARY [JARS]`, where JARS is the directory that it must contain.
+ * A build may use a runtime on which no other test has run.
  * @module
  */
 import { execFile } from "node:child_process";
@@ -104,7 +105,17 @@ while [[ $found ]]; do
   sleep 0.1
 done`;
 
-async function main(binary: string): Promise<number> {
+async function verifyJars(sandbox: Sandbox, jars: string, signal: AbortSignal): Promise<void> {
+  const sums = await sandbox.run(
+    "./masterd unpack unpacked; cd unpacked/bin/lib/zookeeper; sha256sum -- *.jar",
+    signal,
+  );
+  if (sums !== await Deno.readTextFile(`${jars}/SHA256SUMS`)) {
+    throw new Error("The jars that it unpacks do not match third_party/zookeeper/SHA256SUMS");
+  }
+}
+
+async function main(binary: string, jars?: string): Promise<number> {
   const interruption = new AbortController();
   for (const name of ["SIGINT", "SIGTERM"] as const) {
     Deno.addSignalListener(name, () => interruption.abort(`it was interrupted`));
@@ -118,6 +129,10 @@ async function main(binary: string): Promise<number> {
     return 0;
   }
   try {
+    if (jars) {
+      await verifyJars(sandbox, jars, signal);
+      console.log(`${binary}: unpacked and verified the jars of Apache ZooKeeper`);
+    }
     await failOver(sandbox, signal);
     console.log(`${binary}: passed a failover test in ${Math.round(performance.now() / 1000)} s`);
     return 0;
@@ -137,4 +152,4 @@ async function main(binary: string): Promise<number> {
   }
 }
 
-Deno.exit(await main(Deno.args[0]!));
+Deno.exit(await main(Deno.args[0]!, Deno.args[1]));

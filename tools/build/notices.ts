@@ -1,14 +1,15 @@
 /**
- * Writes third_party/components.tsv and third_party/NOTICES from the packages on npm and crates.io. The arguments are
- * the versions of Deno that masterd can contain. Needs cargo.
+ * Writes third_party/components.tsv and third_party/NOTICES from the packages on npm, crates.io and Maven Central.
+ * The arguments are the versions of Deno that masterd can contain. Needs cargo, Maven and unzip.
  */
 import { formatComponents } from "./notices/components.ts";
 import { formatNotices } from "./notices/format.ts";
 import { npmComponents, runtimeComponents } from "./notices/sources.ts";
+import { jarComponents } from "./notices/jars.ts";
 
 const directory = await Deno.makeTempDir();
 try {
-  const all = npmComponents();
+  const all = [...npmComponents(), ...jarComponents()];
   for (const version of Deno.args) all.push(...runtimeComponents(version, directory));
   const components = [...Map.groupBy(all, ({ purl }) => purl).values()]
     .map((same) => ({ ...same[0]!, runtimes: same.flatMap(({ runtimes }) => runtimes) }))

@@ -8,6 +8,7 @@ set -euo pipefail
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=tools/build/package/files.sh
 source tools/build/package/files.sh
+tools/build/zookeeper_jars.sh >/dev/null
 tools/apt.sh git=git dpkg-deb=dpkg rpmbuild=rpm
 
 SOURCE_DATE_EPOCH="$(build_time)"

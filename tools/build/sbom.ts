@@ -1,9 +1,12 @@
-/** Prints the CycloneDX SBOM of masterd with the version of Deno in the argument. */
+/** Prints the CycloneDX SBOM of a build: `sbom.ts DENO_VERSION [DIRECTORY]`. */
+import { existsSync } from "node:fs";
 import { VERSION } from "../../src/base/version.ts";
 import { nameAndVersion, readComponents } from "./notices/components.ts";
 
-const [runtime = ""] = Deno.args;
+const [runtime = "", directory] = Deno.args;
+const hasJars = directory === undefined || existsSync(`${directory}/bin/lib/zookeeper`);
 const components = (await readComponents())
+  .filter(({ purl }) => hasJars || !purl.startsWith("pkg:maven/"))
   .filter(({ runtimes }) => runtimes.length === 0 || runtimes.includes(runtime));
 if (!components.some(({ runtimes }) => runtimes.length > 0)) {
   throw new Error(`third_party/components.tsv has no Deno ${runtime}: run make notices`);

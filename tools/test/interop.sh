@@ -12,7 +12,7 @@ source "${tools}/test/stages.sh"
 # Lists all missing packages, not only the first.
 needed_tools() {
   local status=0
-  "${tools}/zookeeper.sh" ensure || status=1
+  "${tools}/zookeeper.sh" host >/dev/null || status=1
   "${tools}/apt.sh" javac=default-jdk-headless python3=python3 \
     /usr/lib/python3/dist-packages/kazoo=python3-kazoo \
     /usr/share/java/curator-recipes.jar=libcurator-recipes-java \
@@ -28,6 +28,8 @@ main() {
   stage "tools" "${tools}/test/interop.sh" --needed-tools
   # Without the tools, every test would fail for the same reason.
   ((failed == 0)) || summary
+  # All other tests use the shipped server.
+  export ZOOKEEPER_HOME="${ZOOKEEPER_HOME:-/usr/share/zookeeper}"
   export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 1))}"
   stage "interop tests" "${tools}/deno.sh" test --no-check --allow-all --parallel tests/interop
   stage "Curator and Kazoo on the embedded server" env MASTERD_TEST_ZOOKEEPER=embedded \

@@ -78,7 +78,7 @@ main() {
       local function_name="${1#--}"
       "${function_name//-/_}"
       ;;
-    apache) suites_on "Apache ZooKeeper" "$("${tools}/zookeeper.sh" locate)/bin" ;;
+    apache) suites_on "Apache ZooKeeper" "$("${tools}/zookeeper.sh" host)/bin" ;;
     *)
       stage "native client" "${tools}/test/interop_extra_zookeeper.sh" --needed-native
       stage "tests of the native client" env MASTERD_TEST_NATIVE_CLIENT="${CACHE}/native-client" \

@@ -14,6 +14,7 @@ import type { CommandContext } from "../command_context.ts";
 import { printWarnings } from "../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
+import { describeServers, serverLine } from "../local_servers.ts";
 
 /** The settings that masterd uses with Flink, even if they are defaults, and those that matter only if they are set. */
 const ALWAYS_SHOWN =
@@ -32,6 +33,11 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   );
   const problems = [...found, ...java].toSorted(byPlace);
   const settings = settingsOf(flink);
+  const zookeeper = await describeServers({
+    ...flink,
+    context,
+    signal: new AbortController().signal,
+  });
   if (context.options.flag("json")) {
     const placed = (list: readonly Problem[]) =>
       list.map((problem) => ({ ...problem, place: formatPlace(problem) }));
@@ -39,12 +45,14 @@ export async function checkConfig(context: CommandContext): Promise<number> {
       JSON.stringify({
         settings,
         lease: null,
+        zookeeper,
         warnings: placed(warnings),
         problems: placed(problems),
       }),
     );
   } else if (problems.length === 0) {
     for (const { key, value, origin } of settings) context.print(`${key}: ${value}  # ${origin}`);
+    for (const server of zookeeper) context.print(serverLine(server));
   }
   printWarnings(warnings, context);
   for (const problem of problems) context.printError(formatProblem(problem));

@@ -216,7 +216,8 @@ export async function stopCluster(context: CommandContext): Promise<number> {
 export function rollingRestart(context: CommandContext): Promise<number> {
   if (context.options.flag("zookeeper")) {
     throw new UsageError(
-      "--zookeeper does not work with Flink: use masterd stop-zookeeper-quorum and start-zookeeper-quorum",
+      "--zookeeper does not work with Flink: use masterd stop-zookeeper-quorum and start-zookeeper-quorum. " +
+        "To move running servers to the shipped version, use masterd migrate-zookeeper",
     );
   }
   return restartAll(context);

@@ -14,13 +14,14 @@ import type { SupervisorReport } from "../../flink/supervisor_report.ts";
 import { writeLine } from "../byte_streams.ts";
 import type { CommandContext } from "../command_context.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
-import { versionLines } from "../../diagnosis/ensemble/versions.ts";
+import { serverNotes } from "../../diagnosis/ensemble/versions.ts";
 import { bootNote, findingLines } from "../commands/doctor/report.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN, EXIT_UNREACHABLE } from "../../base/exit_codes.ts";
 import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
 import { paintService } from "../commands/status/report.ts";
 import { showWaiting, waitOf } from "../commands/status/waiting.ts";
+import { checkLocalServers } from "../local_servers.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 
@@ -61,6 +62,7 @@ export async function showStatus(
     if (isWell(findings)) context.print(`\n${findings[0]!.sentence}`);
     else if (isStart) context.printError(findingLines(findings, style).join("\n"));
     else for (const { sentence } of findings) context.printError(`masterd: ${sentence}`);
+    for (const note of serverNotes(snapshot)) context.printError(`masterd: note: ${note}`);
   }
   if (waitMs !== undefined && !snapshot.application?.end) {
     return obstacles.length === 0 ? EXIT_OK : EXIT_TRY_AGAIN;
@@ -85,8 +87,11 @@ function crashDetector(): (snapshot: FlinkSnapshot) => boolean {
 export function doctor(context: CommandContext): Promise<number> {
   const { configuration } = context.flink!;
   const name = targetOf(context.options, configuration.rest.port);
-  return inspect(context, async (cluster) => {
-    const snapshot = await cluster.collect();
+  return inspect(context, async (cluster, signal) => {
+    const snapshot = {
+      ...await cluster.collect(),
+      ...await checkLocalServers({ context, configuration, signal }),
+    };
     const findings = [
       ...diagnoseFlink(snapshot).findings,
       ...name ? [prospect(name, snapshot)] : [],
@@ -99,7 +104,7 @@ export function doctor(context: CommandContext): Promise<number> {
         serviceLine(snapshot, style),
         ...findingLines(findings, style),
         ...bootNote(withoutUnit),
-        ...versionLines(snapshot.servers),
+        ...serverNotes(snapshot).map((note) => `note: ${note}`),
       ].join("\n"),
     );
     for (const warning of warningsOf(context.flink!)) {

@@ -19,7 +19,7 @@ export const KEYS = {
   zookeeperServer: defineKey("masterd.zookeeper.server", parseServerChoice, {
     default: "auto",
     description:
-      "ZooKeeper server that runs conf/zoo.cfg: embedded, apache or auto. auto selects embedded if conf/zoo.cfg contains one server and Apache ZooKeeper is not found.",
+      "ZooKeeper server that runs conf/zoo.cfg: embedded, apache or auto. With auto, a single server keeps the kind of its data, and a new one is embedded unless the host has its own Apache ZooKeeper.",
   }),
   quorum: defineKey("high-availability.zookeeper.quorum", parseServers, {
     oldNames: ["recovery.zookeeper.quorum"],

@@ -8,13 +8,15 @@ import {
   propertyReader,
   type ReadProperty,
 } from "./java_properties.ts";
-import { ZOO_BOOLEANS, ZOO_INTEGERS } from "./known_settings.ts";
+import { JAAS_FILE_KEY, ZOO_BOOLEANS, ZOO_INTEGERS } from "./known_settings.ts";
 import { formatZooServer } from "./server_address.ts";
 import { findZooServer, type ZooCfg } from "./zoo_cfg.ts";
 
 const DEFAULT_INIT_LIMIT = "10";
 const DEFAULT_SYNC_LIMIT = "5";
 const WHITELIST = "4lw.commands.whitelist";
+/** The setting for servers with several addresses. */
+const MULTI_ADDRESS = "multiAddress.enabled";
 
 /** The data directories of one server, as absolute paths. */
 export interface DataDirectories {
@@ -54,6 +56,15 @@ export function completeZooCfg(
   const whitelist = settings.get(WHITELIST);
   if (whitelist !== undefined) wanted.set(WHITELIST, withSrvr(whitelist));
   return replaceSettings(zooCfg.text, wanted);
+}
+
+/** The settings that the server needs as options of Java. */
+export function javaOptionsOf(zooCfg: ZooCfg): string[] {
+  // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
+  const javaOptions = isEnabled(zooCfg, MULTI_ADDRESS) ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
+  const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
+  if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
+  return javaOptions;
 }
 
 // The start scripts and `masterd quorum-status` send srvr. ZooKeeper allows it only if there is no whitelist.

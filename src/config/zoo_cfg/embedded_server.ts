@@ -88,8 +88,7 @@ function readLimits(read: ReadProperty) {
 
 function severalServers({ file, servers }: ZooCfg): Problem {
   const message = `names ${servers.length} servers, but the embedded server of masterd runs ` +
-    "alone: a quorum needs Apache ZooKeeper; install it (apt-get install zookeeper, or set " +
-    "ZOOKEEPER_HOME) and set masterd.zookeeper.server: apache, or list only one server";
+    "alone: a quorum needs Apache ZooKeeper; set masterd.zookeeper.server: apache, or list only one server";
   return { file, line: servers[1]!.line, message };
 }
 

@@ -46,12 +46,15 @@ export function evaluateQuorum(
   }
   const [leader] = leaders;
   // With groups and weights, the number of servers does not decide; a leader without a majority steps down.
-  const isWeighted = [...zooCfg.settings.keys()].some((key) => /^(?:group|weight)/.test(key));
-  const hasQuorum = leader !== undefined && (isWeighted || isMajority(voters));
+  const hasQuorum = leader !== undefined && (isWeighted(zooCfg) || isMajority(voters));
   const sentence = leader === undefined || !hasQuorum
     ? whatIsMissing(voters, leader)
     : whoLeads(servers, leader);
   return { ...outlook, hasQuorum, leader: hasQuorum ? leader : undefined, sentence, warnings };
+}
+
+export function isWeighted({ settings }: Pick<ZooCfg, "settings">): boolean {
+  return [...settings.keys()].some((key) => /^(?:group|weight)/.test(key));
 }
 
 // Servers that cannot be asked may follow the leader.

@@ -1,10 +1,10 @@
 /** Which releases of Apache ZooKeeper are unsafe in an ensemble. */
 import { listed } from "../../base/text/phrases.ts";
 import type { Finding } from "../rules/finding.ts";
-import type { ServerSnapshot } from "../snapshot.ts";
+import type { ClusterSnapshot, ServerSnapshot } from "../snapshot.ts";
 
-/** ZOOKEEPER-4785 and ZOOKEEPER-4925. Each range ends before the release with the fix. */
-const LOSING_WRITES = [["3.5", "3.8.4"], ["3.9", "3.9.2"], ["3.9.3", "3.9.4"]] as const;
+/** The first release with the fixes of ZOOKEEPER-4394, 4712, 4785 and 4925. The 3.8 series has only some. */
+export const SAFE_VERSION = "3.9.4";
 
 export function isOlder(version: string, other: string): boolean {
   return version.localeCompare(other, "en", { numeric: true }) < 0;
@@ -21,8 +21,9 @@ export interface Member {
  * scripts that check the exit code of doctor would otherwise fail on every cluster with Debian's package.
  */
 export function versionNotes(members: readonly Member[]): Finding[] {
+  // Versions before 3.5 do not work at all, which is reported as an error.
   const unsafe = members.filter(({ version }) =>
-    version && LOSING_WRITES.some(([from, to]) => !isOlder(version, from) && isOlder(version, to))
+    version && !isOlder(version, "3.5") && isOlder(version, SAFE_VERSION)
   );
   return [...Map.groupBy(unsafe, ({ version }) => version)].map(([version, all]) => {
     const names = all.flatMap(({ name }) => name ?? []);
@@ -32,15 +33,24 @@ export function versionNotes(members: readonly Member[]): Finding[] {
       severity: "ok",
       sentence: `ZooKeeper ${version}${place} can lose state and saved files when servers fail ` +
         "one after another",
-      advice: 'upgrade it as described under "Version" in docs/zookeeper-servers.md',
+      advice: "replace it with `masterd migrate-zookeeper` in the installation that runs it " +
+        "(see docs/zookeeper-servers.md)",
     };
   });
 }
 
-/** The lines of doctor about the servers that report to be part of an ensemble. */
-export function versionLines(servers: readonly ServerSnapshot[] = []): string[] {
-  const members = servers.flatMap(({ name, state }) =>
-    state.kind === "serving" && state.mode !== "standalone" ? { name, version: state.version } : []
+/** The servers that report to be part of an ensemble, and are too old for that. */
+export function outdatedServers(servers: readonly ServerSnapshot[] = []): Required<Member>[] {
+  return servers.flatMap(({ name, state }) =>
+    state.kind === "serving" && state.mode !== "standalone" && state.version &&
+      isOlder(state.version, SAFE_VERSION)
+      ? { name, version: state.version }
+      : []
   );
-  return versionNotes(members).map(({ sentence, advice }) => `note: ${sentence}; ${advice}`);
+}
+
+/** The notes of all views about ZooKeeper. */
+export function serverNotes({ servers, localServerNotes = [] }: ClusterSnapshot): string[] {
+  const outdated = versionNotes(outdatedServers(servers));
+  return [...outdated.map(({ sentence, advice }) => `${sentence}; ${advice}`), ...localServerNotes];
 }

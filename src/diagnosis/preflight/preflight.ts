@@ -16,7 +16,7 @@ import { reviewZooCfg } from "../../config/zoo_cfg/warnings.ts";
 import { checkFailoverTiming } from "./failover_timing.ts";
 import { checkLease, checkServerTicks } from "./lease_check.ts";
 import { localHostTest, localIdentity, readEtcHosts } from "../../config/local_host.ts";
-import { chooseServer, type ServerKind } from "../../zookeeper_daemon/server_choice.ts";
+import { chooseServer, kindOfData, type ServerKind } from "../../zookeeper_daemon/server_choice.ts";
 import { checkSecurityFiles } from "../../zookeeper_daemon/security.ts";
 import { checkEnsemble } from "./ensemble.ts";
 import { checkFiles } from "./files.ts";
@@ -110,13 +110,14 @@ async function readInstallation(
 }
 
 async function checkZooCfg(
-  { loaded, masters, workers, zooCfg }: Installation,
+  { loaded, masters, workers, zooCfg, homeDir }: Installation,
   { zookeeperHome }: PreflightOptions,
 ): Promise<Findings> {
   if (zooCfg === undefined) return { problems: [], warnings: [] };
   const server = await chooseServer(loaded.configuration.zookeeper.server, {
     serverCount: zooCfg.servers.length,
     zookeeperHome,
+    dataKind: await kindOfData(zooCfg, { homeDir }),
   });
   const warnings = [
     ...reviewZooCfg(zooCfg),

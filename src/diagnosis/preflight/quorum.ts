@@ -96,14 +96,9 @@ function sharedClusterId(path: string | undefined, loaded: Loaded): Problem[] {
 }
 
 function missingChroot(chroot: string, loaded: Loaded): Problem {
-  const server = formatHostPort(loaded.configuration.zookeeper.servers[0]!);
-  // zkCli.sh creates one level at a time.
-  const levels = chroot.slice(1).split("/").map((_, index, names) =>
-    `create /${names.slice(0, index + 1).join("/")}`
-  );
   const message =
     `the path ${chroot} does not exist in ZooKeeper, so no leader can be elected; create it ` +
-    `(zkCli.sh -server ${server}, then ${levels.join(", ")}), or remove it from this value`;
+    "(masterd znode create /), or remove it from this value";
   return problemAt(loaded, KEYS.quorum, { value: chroot, message });
 }
 

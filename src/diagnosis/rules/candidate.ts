@@ -23,6 +23,7 @@ import {
 import { connectAdvice, isAway } from "./unreachable_masters.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, isSilent } from "./silent_hosts.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
 export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Finding {
@@ -172,7 +173,7 @@ function behind(name: string, before: readonly Candidate[]): Finding {
       } is before it in the queue, but is not a running master`,
       // A program whose node is deleted may go on as if it had the lock.
       stuck.session === undefined
-        ? `Delete the node: zkCli.sh delete ${stuck.path}`
+        ? `Delete the node: masterd znode delete ${quoted(stuck.path)}`
         : "Stop that program; its node disappears with its session",
     );
   }

@@ -20,7 +20,11 @@ import { LEADER_RULES } from "./leader_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROGRAM_RULES, SERVICE_DOWN } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
-import { CERTIFICATE_EXPIRING, RESTART_WOULD_FAIL } from "./restart_rules.ts";
+import {
+  CERTIFICATE_EXPIRING,
+  RESTART_WOULD_FAIL,
+  ZOOKEEPER_WOULD_NOT_START,
+} from "./restart_rules.ts";
 import { HOST_DOWN } from "./silent_hosts.ts";
 import { UNIT_MISMATCH, UNIT_OUTDATED } from "./unit_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
@@ -54,6 +58,7 @@ export const RULES: readonly Rule[] = [
   DUPLICATE_IDENTITY,
   ...WORKER_RULES,
   ...CLOCK_RULES,
+  ZOOKEEPER_WOULD_NOT_START,
   CERTIFICATE_EXPIRING,
   NOTIFY_FAILING,
   UNIT_MISMATCH,

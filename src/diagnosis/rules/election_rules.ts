@@ -17,6 +17,7 @@ import { commandOf, RAISE_READY_TIMEOUT } from "./command.ts";
 import { type Finding, type Rule, rule, some, WAIT } from "./finding.ts";
 import { REPLACE_DEAD_MASTER } from "./remedies.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 
 const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of them another " +
   "high-availability.cluster-id and restart it";
@@ -65,7 +66,7 @@ export const ELECTION_RULES: readonly Rule[] = [
         : `belongs to session ${candidate.session} of a master that ${why}`),
     advice: ({ candidate: { path }, why, isReplaced }) =>
       why === "persistent"
-        ? `Delete the node: zkCli.sh delete ${path}`
+        ? `Delete the node: masterd znode delete ${quoted(path)}`
         : why === "stranger"
         ? `${OWN_CLUSTER_ID}; otherwise, stop it`
         : isReplaced
@@ -169,7 +170,7 @@ export const ELECTION_RULES: readonly Rule[] = [
       `${listed(found.map(({ path }) => path))} in the queue ` +
       `${found.length === 1 ? "is a persistent node" : "are persistent nodes"}: no candidate ` +
       "behind can lead",
-    advice: ([first]) => `Delete the node: zkCli.sh delete ${first!.path}`,
+    advice: ([first]) => `Delete the node: masterd znode delete ${quoted(first!.path)}`,
   }),
 ];
 

@@ -1,5 +1,5 @@
 /**
- * Findings about what works now, but would fail at the next start or the next connection of a master.
+ * Findings about what works now, but would fail at the next start or the next connection of a daemon.
  * @module
  */
 import { listed } from "../../base/text/phrases.ts";
@@ -20,6 +20,24 @@ export const RESTART_WOULD_FAIL: Rule = rule({
     "file needs a group or a setting of its unit that was added after its start",
 });
 
+/** Tolerated, because a restart of the masters does not need it, and an upgrade may be the repair. */
+export const ZOOKEEPER_WOULD_NOT_START: Rule = rule({
+  name: "zookeeper-would-not-start",
+  severity: "warning",
+  isTolerated: true,
+  when: (snapshot) => {
+    const ofMasters = reported(snapshot, "serverProblems");
+    const own = (snapshot.serverProblems ?? []).filter((fact) =>
+      !ofMasters.some((known) => known.startsWith(fact))
+    );
+    return some([...ofMasters, ...own.map((fact) => `${fact} (on this host)`)]);
+  },
+  sentence: (facts) => `ZooKeeper would not start again: ${facts.join("; ")}`,
+  advice: () =>
+    "Repair that before the server or its host restarts. If you correct a variable of the server, " +
+    "restart the server afterwards, because masters test with the variables of its last start",
+});
+
 export const CERTIFICATE_EXPIRING: Rule = rule({
   name: "certificate-expiring",
   severity: "warning",
@@ -37,7 +55,10 @@ export const CERTIFICATE_EXPIRING: Rule = rule({
 });
 
 /** Each fact once, with the masters that report it. They are sorted, so that all views have the same sentence. */
-function reported({ masters }: ClusterSnapshot, field: "unusable" | "expiring"): string[] {
+function reported(
+  { masters }: ClusterSnapshot,
+  field: "unusable" | "expiring" | "serverProblems",
+): string[] {
   const all = masters.flatMap(({ name, configuration }) =>
     (configuration?.[field] ?? []).map((fact) => ({ name, fact }))
   );

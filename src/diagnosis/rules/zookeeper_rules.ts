@@ -171,7 +171,7 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     advice: () =>
       "Another user created these nodes, or with other permissions: compare " +
       "high-availability.zookeeper.client.acl, .authorization and the SASL user on all hosts, or correct the " +
-      "permissions (zkCli.sh setAcl -R) as the user that created the nodes",
+      "permissions (`masterd znode set-acl PATH ACL`) as the user that created the nodes",
     explains: ["cannot-lead"],
   }),
   rule({

@@ -1,17 +1,23 @@
-import { existsSync } from "node:fs";
-import { resolve } from "node:path";
+import { dirname, join } from "node:path";
 import { EXIT_CONFIGURATION } from "../../base/exit_codes.ts";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { askServer } from "../../diagnosis/ensemble/server_state.ts";
 import type { Environment } from "../../config/environment.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
-import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 import { connect } from "../../net/connect.ts";
 import { higherPriority } from "../../os/priority.ts";
-import { findProgramProblem } from "../../supervisor/launch/program_check.ts";
 import { OperationError } from "../errors.ts";
 import { APACHE_CONF_OPTION, APACHE_MAIN_CLASS, SHADED_MAIN_CLASS } from "./discovery.ts";
 import type { StartRequest } from "./start.ts";
+import { StartError } from "../../base/start_error.ts";
+import {
+  type ApacheCopy,
+  type ApacheSearch,
+  chooseApache,
+  findJava,
+} from "../../zookeeper_daemon/apache_choice.ts";
+import { writeLastStart } from "../../zookeeper_daemon/last_start.ts";
+import { writeJars } from "../bundled_files.ts";
 
 /** A server of Apache ZooKeeper whose data directory and configuration file are prepared. */
 export interface ApacheServer {
@@ -26,15 +32,12 @@ export interface Readiness extends HostPort {
   readonly answer?: string;
 }
 
-export const DEBIAN_HOME = "/usr/share/zookeeper";
-/** What Debian's jar does not refer to: a logging backend, and the classes for TLS. */
-const DEBIAN_JARS = ["/usr/share/java/slf4j-simple.jar", "/usr/share/java/netty-codec.jar"];
 const PROBE_TIMEOUT_MS = 2000;
 
 /** Without these, glibc keeps the memory that Java needed only for its start and for compiling. */
 const MALLOC_DEFAULTS = { MALLOC_ARENA_MAX: 1, MALLOC_MMAP_THRESHOLD_: 16384 };
 
-/** Debian's package logs with slf4j-simple; an Apache release ignores these options. */
+/** The shipped server and Debian's log with slf4j-simple; an Apache release ignores these options. */
 const LOG_OPTIONS = [
   "-Dorg.slf4j.simpleLogger.defaultLogLevel=warn",
   "-Dorg.slf4j.simpleLogger.showDateTime=true",
@@ -47,45 +50,73 @@ const SHADED_OPTIONS = [
   "-Dzookeeper.jmx.log4j.disable=true",
 ];
 
-/**
- * How to start a server, with ZOOKEEPER_HOME, JAVA_HOME, ZK_HEAP and JVMFLAGS. If ZooKeeper is not installed, the copy in
- * `flinkDir` is used.
- */
+/** With its default, ZooKeeper 3.9 refuses logins with a password, and servers do not verify each other's names. */
+const FIPS_OPTION = "-Dzookeeper.fips-mode=";
+
+/** How to start a server, with ZOOKEEPER_HOME, JAVA_HOME, ZK_HEAP and JVMFLAGS. Records the choice for its next start. */
 export async function apacheStart(
   { configFile, javaOptions, readiness }: ApacheServer,
-  { environment, confDir, flinkDir }: {
-    environment: Environment;
-    confDir: string;
-    flinkDir?: string;
-  },
+  place: Omit<ApacheSearch, "dataDir"> & { confDir: string },
 ): Promise<StartRequest> {
-  const heap = environment.ZK_HEAP;
+  const dataDir = dirname(configFile);
+  const environment = { PATH: Deno.env.get("PATH"), ...place.environment };
+  try {
+    const copy = await chooseApache({ ...place, dataDir });
+    const command = [
+      ...higherPriority(),
+      ...await javaCommand(copy, {
+        environment,
+        options: [APACHE_CONF_OPTION + place.confDir, ...javaOptions],
+      }),
+      ...serverArguments(copy, configFile),
+    ];
+    await writeLastStart(dataDir, { isShipped: copy.origin === "shipped", environment });
+    return {
+      command,
+      probe: { address: formatHostPort(readiness), responds: () => responds(readiness) },
+    };
+  } catch (cause) {
+    throw cause instanceof StartError ? new OperationError(`${cause.message}.`, { cause }) : cause;
+  }
+}
+
+/** Java with all options of a server. */
+export async function javaCommand(
+  copy: ApacheCopy,
+  { environment, options }: { environment: Environment; options: readonly string[] },
+): Promise<string[]> {
+  const { ZK_HEAP: heap, JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS } = environment;
   if (heap && !/^[1-9]\d*$/.test(heap)) {
     throw new OperationError(`ZK_HEAP=${heap} is not a number of megabytes.`, {
       exitCode: EXIT_CONFIGURATION,
     });
   }
-  const program = flinkDir && !environment.ZOOKEEPER_HOME && !existsSync(DEBIAN_ZOOKEEPER)
-    ? [...SHADED_OPTIONS, "-cp", `${flinkDir}/lib/*`, SHADED_MAIN_CLASS]
-    : undefined;
-  const command = [
-    ...higherPriority(),
+  const setsFips = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS].join().includes(FIPS_OPTION);
+  return [
     // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
     ...["env", "LC_ALL=C.UTF-8"],
     ...Object.entries(MALLOC_DEFAULTS).map(([name, own]) => `${name}=${environment[name] || own}`),
     await findJava(environment),
     ...memoryOptions(environment),
-    APACHE_CONF_OPTION + confDir,
     ...LOG_OPTIONS,
-    ...javaOptions,
-    ...environment.JVMFLAGS?.match(/\S+/g) ?? [],
-    ...program ?? ["-cp", classPath(environment), APACHE_MAIN_CLASS],
-    configFile,
+    ...copy.shipped && !setsFips ? [`${FIPS_OPTION}false`] : [],
+    ...options,
+    ...JVMFLAGS?.match(/\S+/g) ?? [],
   ];
-  return {
-    command,
-    probe: { address: formatHostPort(readiness), responds: () => responds(readiness) },
-  };
+}
+
+/** What follows `javaCommand()`. Jars that are only in the binary go beside the data, where even a unit may write. */
+export function serverArguments(copy: ApacheCopy, configFile: string): string[] {
+  const classPath = copy.shipped && !copy.shipped.directory
+    ? writeJars(join(dirname(configFile), "masterd-jars"))
+    : copy.classPath;
+  const unusable = classPath.find((path) => path.includes(":"));
+  if (unusable) {
+    throw new StartError(`Java cannot load ${unusable}, because that path contains a colon`);
+  }
+  return copy.isShaded
+    ? [...SHADED_OPTIONS, "-cp", classPath.join(":"), SHADED_MAIN_CLASS, configFile]
+    : ["-cp", classPath.join(":"), APACHE_MAIN_CLASS, configFile];
 }
 
 /**
@@ -112,29 +143,6 @@ export function memoryOptions(environment: Environment): string[] {
 function initialHeapsMb(options: string): number[] {
   return [...options.matchAll(/(?:-Xms|InitialHeapSize=)(\d+)([kmg]?)/gi)].map(([, size, unit]) =>
     Math.ceil(Number(size) * 1024 ** ["", "k", "m", "g"].indexOf(unit!.toLowerCase()) / 1024 ** 2)
-  );
-}
-
-async function findJava({ JAVA_HOME }: Environment): Promise<string> {
-  const java = JAVA_HOME ? resolve(JAVA_HOME, "bin", "java") : "java";
-  if (await findProgramProblem(java, { cwd: "/" }) === undefined) return java;
-  throw new OperationError(
-    `Cannot run ${java}: set JAVA_HOME, or install a runtime (apt-get install default-jre-headless).`,
-  );
-}
-
-function classPath({ ZOOKEEPER_HOME }: Environment): string {
-  const home = resolve(ZOOKEEPER_HOME || DEBIAN_HOME);
-  if (home === DEBIAN_HOME) {
-    if (existsSync(DEBIAN_ZOOKEEPER)) return [DEBIAN_ZOOKEEPER, ...DEBIAN_JARS].join(":");
-    throw new OperationError(
-      "ZooKeeper not found: set ZOOKEEPER_HOME, or install Debian's package (apt-get install zookeeper).",
-    );
-  }
-  // conf configures logging. In releases up to 3.4 the server's own jar is next to lib.
-  if (existsSync(`${home}/lib`)) return `${home}/conf:${home}/lib/*:${home}/*`;
-  throw new OperationError(
-    `ZOOKEEPER_HOME=${ZOOKEEPER_HOME} is not a ZooKeeper release: it has no directory lib.`,
   );
 }
 

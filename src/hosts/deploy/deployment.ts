@@ -5,7 +5,11 @@ import { HostCalls } from "../host_calls.ts";
 import type { Operation } from "../installation.ts";
 import { printableLine } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { requireStopSupport, requireUnitSupport } from "../units/downgrade.ts";
+import {
+  requireServerSupport,
+  requireStopSupport,
+  requireUnitSupport,
+} from "../units/downgrade.ts";
 import { type Manifest, type Part, totalSize } from "./manifest.ts";
 import { checkLayout, describePlan, type Plan, planVersion } from "./plan.ts";
 import { ShellSession, StepError } from "./shell_session.ts";
@@ -124,15 +128,16 @@ export class Deployment implements AsyncDisposable {
   async switch(
     { isPartial = false, isDryRun = false, isProgramStopped = false } = {},
   ): Promise<void> {
-    await this.forEach(({ session, progress }) => {
+    await this.forEach(({ host, session, progress }) => {
       // A connection may have been lost while other hosts were receiving files.
       if (progress.kind !== "ready" || isDryRun) return session.run(":");
       const { plan, version } = progress.change;
       const directory = plan ? this.stagedDir : `versions/${version}`;
-      const checks = isProgramStopped
-        ? [requireUnitSupport, requireStopSupport]
-        : [requireUnitSupport];
-      return session.run(checks.map((check) => check(directory)).join("\n"));
+      return session.run([
+        requireUnitSupport(directory),
+        ...isProgramStopped ? [requireStopSupport(directory)] : [],
+        requireServerSupport(directory, { ...this.#operation, host }),
+      ].join("\n"));
     });
     if (this.exitCode !== 0 && !isPartial) return;
     await this.forEach(async (target, print) => {

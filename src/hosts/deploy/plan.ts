@@ -30,7 +30,9 @@ export function planVersion(
   const listed = new Set(manifest.files.map(({ path }) => path));
   // `init` advises putting programs into bin, and no release contains those.
   const isOperators = (path: string) =>
-    isConf(path) ? !deployed.has(path) : manifest.isRelease && !path.startsWith("bin/lib/runtime/");
+    isConf(path)
+      ? !deployed.has(path)
+      : manifest.isRelease && !/^bin\/lib\/(runtime|zookeeper)\//.test(path);
   const { drop = [], keep = [] } = Object.groupBy(
     [...files.keys()].filter((path) => !listed.has(path)).sort(),
     (path) => isOperators(path) ? "keep" : "drop",

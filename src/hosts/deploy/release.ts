@@ -80,7 +80,9 @@ async function unpackBinary(
 export async function replacingFiles({ sourceDir }: Manifest): Promise<Map<string, string>> {
   const sums = parseSums(await Deno.readTextFile(`${sourceDir}/SHA256SUMS`));
   return new Map(
-    [...sums].filter(([path]) => /^(bin\/(?!lib\/runtime\/)|conf\.example\/|VERSION$)/.test(path)),
+    [...sums].filter(([path]) =>
+      /^(bin\/(?!lib\/(runtime|zookeeper)\/)|conf\.example\/|VERSION$)/.test(path)
+    ),
   );
 }
 

@@ -1,5 +1,6 @@
+import { existsSync } from "node:fs";
 import type { Configuration } from "../../config/configuration.ts";
-import { monitorCluster } from "../cluster_monitor.ts";
+import { monitorCluster, reportOldServers } from "../cluster_monitor.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, Host } from "../host.ts";
 import type { Operation } from "../installation.ts";
@@ -21,6 +22,8 @@ import { checkTargetVersion } from "./target_version.ts";
 import { readChangedFiles, readLayout, readProcesses } from "./survey.ts";
 import { copyVersionFiles, replacingFiles, unpackRelease } from "./release.ts";
 import { linkVersion, versionOf, versionRunBy } from "./versions.ts";
+import { rejectFailingStarts } from "../servers/host_steps.ts";
+import { JARS_DIRECTORY } from "../../zookeeper_daemon/shipped_jars.ts";
 
 export interface UpgradeOptions {
   /** A tarball or a binary. */
@@ -51,6 +54,7 @@ export class Upgrade {
   async run(operation: Operation): Promise<void> {
     const { file, hosts, configuration, isForced } = this.#options;
     const { installation, output } = operation;
+    const hadJars = existsSync(`${installation.homeDir}/${JARS_DIRECTORY}`);
     await using manifest = await unpackRelease(file, operation);
     await using rolling = await this.#openRestart(operation);
     this.#restart = rolling?.restart;
@@ -75,6 +79,7 @@ export class Upgrade {
     }
     const { exitCode } = deployment;
     if (exitCode !== 0) throw new OperationError("Not all hosts could be upgraded.", { exitCode });
+    if (!isForced) await rejectFailingStarts(this.#options.restartPlan?.servers ?? [], operation);
     await this.#restart?.run();
     try {
       await deployment.forEach(reportOldDaemons);
@@ -91,6 +96,14 @@ export class Upgrade {
       if (!operation.signal.aborted) throw error;
     }
     output.print(`Upgraded to ${manifest.id}.`);
+    if (manifest.files.some(({ path }) => path.startsWith(JARS_DIRECTORY))) {
+      await reportOldServers(configuration, operation);
+    } else if (hadJars && !this.#options.restartPlan?.servers) {
+      output.print(
+        "That version contains no Apache ZooKeeper. Servers that still run the shipped one change to that of their " +
+          "host at their next start. To do that now, run masterd rolling-restart --zookeeper.",
+      );
+    }
   }
 
   /** Restores the files, then the daemons. It opens new connections, because Ctrl-C also ends ssh. */

@@ -9,6 +9,7 @@ import type { HostFacts, HostNeeds } from "./host_facts.ts";
 import { TOOLS } from "./host_needs.ts";
 import { checkWatchdog } from "./watchdog_checks.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
+import { INSTALL_JAVA } from "../../zookeeper_daemon/apache_choice.ts";
 
 export type InspectedHost = HostNeeds & HostFacts;
 
@@ -153,11 +154,13 @@ function* checkUser(
   }
 }
 
-function* checkApache(host: InspectedHost): Findings {
-  const { server, apache, hasJava, hidden, usesUnits } = host;
+function* checkHostCopy(host: InspectedHost): Findings {
+  const { server, apache } = host;
   const unpack = "unpack apache-zookeeper-VERSION-bin.tar.gz from zookeeper.apache.org as " +
     `${PLACES.ZOOKEEPER_HOME}, ${exportAdvice("ZOOKEEPER_HOME", host)}`;
-  const replace = server?.kind === "auto"
+  const replace = server?.isShipped
+    ? "unset ZOOKEEPER_HOME to use the ZooKeeper that masterd ships"
+    : server?.kind === "auto"
     ? `add -D masterd.zookeeper.server=embedded, or ${unpack}`
     : unpack;
   if (apache === "absent") {
@@ -171,13 +174,21 @@ function* checkApache(host: InspectedHost): Findings {
   } else if (apache === "old") {
     yield error("zookeeper-old", `Apache ZooKeeper is older than ${MIN_ZOOKEEPER}`, replace);
   } else if (server?.isInEnsemble) {
-    yield* versionNotes([{ version: host.apacheVersion }]);
+    const advice = server.isShipped
+      ? replace
+      : "build masterd with Maven, so that it contains a newer one";
+    yield* versionNotes([{ version: host.apacheVersion }]).map((note) => ({ ...note, advice }));
   }
+}
+
+function* checkApache(host: InspectedHost): Findings {
+  const { server, hasZooKeeperHome, hasJava, hidden, usesUnits } = host;
+  if (!server?.isShipped || hasZooKeeperHome) yield* checkHostCopy(host);
   if (!hasJava) {
     yield error(
       "java-missing",
       "Java is missing",
-      "run as root: apt-get install default-jre-headless, or dnf install java-17-openjdk-headless; " +
+      `run as root: ${INSTALL_JAVA}; ` +
         `or install it as ${PLACES.JAVA_HOME}, ${exportAdvice("JAVA_HOME", host)}`,
     );
   }

@@ -40,6 +40,8 @@ for file in "${files[@]}"; do [[ -e $file ]] || fact missing-file "$file"; done
 for profile in ~/.bash_profile ~/.bash_login ~/.profile; do [[ ! -r $profile ]] || break; done
 fact profile "$profile"
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
+(require_program "$java") || java=java
+[[ -z ${ZOOKEEPER_HOME:-} ]] || fact zookeeper-home yes
 (require_program "$java") && fact java yes && check_sandbox JAVA_HOME "$(command -v "$java")"
 jars=("${debian_library%.jar}"{-[0-9]*,}.jar)
 [[ ${ZOOKEEPER_HOME:-$debian_home} = "$debian_home" || $ZOOKEEPER_HOME = "$debian_home/" ]] ||

@@ -1,7 +1,7 @@
 import type { InstalledPackage } from "../../os/own_program.ts";
 import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 import requireProgram from "../../supervisor/launch/require_program.sh" with { type: "text" };
-import { DEBIAN_HOME } from "../daemons/apache_zookeeper.ts";
+import { DEBIAN_HOME } from "../../zookeeper_daemon/apache_choice.ts";
 import type { Host } from "../host.ts";
 import { type HostFailure, runShell, type ShellOptions } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
@@ -43,6 +43,8 @@ export interface HostNeeds {
     readonly id: number;
     readonly kind: "apache" | "embedded" | "auto";
     readonly isInEnsemble?: boolean;
+    /** Whether this masterd brings Apache ZooKeeper with it. */
+    readonly isShipped?: boolean;
   };
   /** The storage, if it is a directory and the host has a master. */
   readonly storageDir?: string;
@@ -114,6 +116,7 @@ export function parseFacts(
       all("watchdog").map(words).map(([name, ...value]) => [name!, value.join(" ")]),
     ),
     hasSystemd: one("systemd") === "yes",
+    hasZooKeeperHome: one("zookeeper-home") === "yes",
     hasJava: one("java") === "yes",
     apache:
       (["installed", "old", "invalid home"] as const).find((state) => state === one("apache")) ??

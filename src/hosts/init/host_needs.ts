@@ -11,6 +11,7 @@ import {
 } from "../host.ts";
 import type { HostNeeds } from "./host_facts.ts";
 import { PEER_PORTS } from "./plan.ts";
+import { findShippedJars } from "../../zookeeper_daemon/shipped_jars.ts";
 
 /** Programs that the scripts and the deployment use, and their Debian packages. */
 export const TOOLS: ReadonlyMap<string, string> = new Map([
@@ -42,6 +43,7 @@ export async function hostNeeds(
     .flatMap(({ path }) => unlessDeployed(resolve(homeDir, path), homeDir));
   const check = configuration.hostCheck?.target;
   const { watchdog } = configuration;
+  const isShipped = await findShippedJars(homeDir) !== undefined;
   const isEnsemble = servers.length > 1;
   const hostsOf = (daemons: readonly { host: Host }[]): Host[] => daemons.map(({ host }) => host);
   const clients = hostsOf([...masters, ...workers]);
@@ -108,7 +110,12 @@ export async function hostNeeds(
       ...watchdog && masters.some(isHere) &&
         { watchdog: { ...watchdog, masterCount: masters.filter(isHere).length } },
       server: server &&
-        { id: server.id, kind: isEnsemble ? "apache" : zookeeper.server, isInEnsemble: isEnsemble },
+        {
+          id: server.id,
+          kind: isEnsemble ? "apache" : zookeeper.server,
+          isInEnsemble: isEnsemble,
+          isShipped,
+        },
       storageDir,
     };
   });

@@ -2,6 +2,10 @@ import { unitDirectory } from "../../os/systemd/boot.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { DROP_IN } from "../../supervisor/units/gate.ts";
 import { HEADER } from "./unit_file.ts";
+import type { Host } from "../host.ts";
+import { inCluster, type Installation } from "../installation.ts";
+import { JAR_LIST, JARS_DIRECTORY } from "../../zookeeper_daemon/shipped_jars.ts";
+import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 
 const REFUSAL = "[ERROR] That version has no install-units, so it cannot control the units of " +
   "this host. Run masterd stop-cluster, masterd stop-zookeeper-quorum if ZooKeeper has units, " +
@@ -39,5 +43,24 @@ export function requireStopSupport(directory: string): string {
   return `if ! ${quoted(directory)}/masterd program --help &>/dev/null; then
   echo ${quoted(STOP_REFUSAL)} >&2
   exit 1
+fi`;
+}
+
+/**
+ * A step of a deployment that fails if it takes the shipped ZooKeeper from a server that has no other. Version numbers
+ * do not tell: a build may lack the jars, and an older release may have kept jars that it does not use.
+ */
+export function requireServerSupport(
+  directory: string,
+  { host, installation }: { host: Host; installation: Installation },
+): string {
+  const { homeDir, properties } = installation;
+  const check = [
+    ...[`MASTERD_HOME=${homeDir}`, `MASTERD_DAEMON_HOST=${host.name}`, `${homeDir}/masterd`],
+    ...["zookeeper-start", "require-host", ...properties.flatMap((text) => ["-D", text])],
+  ];
+  return `ships() { [[ -e $1/${JARS_DIRECTORY}/${JAR_LIST} ]] && "$1/masterd" zookeeper-start --help &>/dev/null; }
+if [[ ! -e ${DEBIAN_ZOOKEEPER} ]] && ! ships ${quoted(directory)} && ships "$home"; then
+  ${inCluster(check, installation)} </dev/null || exit 1
 fi`;
 }

@@ -47,6 +47,17 @@ export function followLogin(old: string, login: Environment): { text: string; no
   return { text: `${lines.join("\n")}\n`, notes };
 }
 
+/** The variables of an .env file. */
+export function parseAssignments(text: string): Environment {
+  const lines = text.matchAll(
+    /^[ \t]*(\w+)[ \t]*=[ \t]*(?:'([^']*)'|"((?:\\.|[^"\\])*)"|((?:\\.|[^\n\\])*))/gms,
+  );
+  return Object.fromEntries(lines.map(([, name, literal, quoted, bare]) => [
+    name,
+    literal ?? (quoted ?? bare!.trim()).replace(/\\(?:\n|(["\\$` ]))/g, "$1"),
+  ]));
+}
+
 function assignment(name: string, value: string): string {
   return `${name}="${value.replace(/["\\$`]/g, "\\$&")}"`;
 }

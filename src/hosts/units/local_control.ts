@@ -3,7 +3,7 @@
  * @module
  */
 import type { Configuration } from "../../config/configuration.ts";
-import { type ClusterLeadership, monitorCluster } from "../cluster_monitor.ts";
+import { type ClusterLeadership, monitorCluster, reportOldServers } from "../cluster_monitor.ts";
 import type { DaemonSettings } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, MasterDaemon } from "../host.ts";
@@ -14,6 +14,7 @@ import { readStartRecord, startRecordOf, startVersion } from "./changes.ts";
 import { isOwnHost } from "./needs.ts";
 import { findUnits, findUnmanaged, isRunning, stopUnitsAndInstances, type Unit } from "./unit.ts";
 import type { UnitNeeds } from "./unit_file.ts";
+import { rejectFailingStarts } from "../servers/host_steps.ts";
 
 /** The plan lists the daemons of all hosts. */
 interface LocalOperation extends Operation, RestartPlan {
@@ -22,7 +23,7 @@ interface LocalOperation extends Operation, RestartPlan {
 }
 
 /** The time for the masters to connect again after the restart of a ZooKeeper server. */
-const RECONNECT_MS = 15_000;
+export const RECONNECT_MS = 15_000;
 
 /** Starts the stopped units, and returns their names. It does not wait, because a quorum may need the next host. */
 export async function startLocalUnits(operation: LocalOperation): Promise<string[]> {
@@ -57,6 +58,7 @@ export async function restartLocalUnits(operation: LocalOperation): Promise<stri
     }
     await unit.systemd.write(startRecordOf(unit), version);
   }
+  if (restarted.length > 0) await reportOldServers(operation.configuration, operation);
   return restarted;
 }
 
@@ -80,12 +82,14 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
   }
   // The only master has no switchover that would test the program first.
   if (daemon.kind === "master" && operation.masters.length === 1) await validate(daemon, operation);
+  // A line with another user would otherwise be called over SSH.
+  const local = { ...daemon, host: { ...daemon.host, isLocal: true } };
+  if (local.kind === "server") await rejectFailingStarts([local], operation);
   await using _ = await cluster.markOperation();
   const scripts = scriptRestarter(operation);
   const restarter = {
     ...scripts,
-    // A line with another user would otherwise be called over SSH.
-    restart: () => scripts.restart({ ...daemon, host: { ...daemon.host, isLocal: true } }),
+    restart: () => scripts.restart(local),
   };
   const failed = await new RollingRestart({ ...operation, cluster, restarter }).recover([daemon]);
   if (failed.length > 0) {

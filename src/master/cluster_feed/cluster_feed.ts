@@ -3,7 +3,7 @@ import { delay } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { diagnose, type Finding } from "../../diagnosis/rules/diagnosis.ts";
-import type { ClusterSnapshot } from "../../diagnosis/snapshot.ts";
+import { type ClusterSnapshot, type ServerSnapshot } from "../../diagnosis/snapshot.ts";
 import type { WebClient } from "../../api/client/web_client.ts";
 import type { LeaderInformation } from "../../election/leadership.ts";
 import type { Pause } from "../../election/pause.ts";
@@ -60,6 +60,7 @@ export class ClusterFeed implements MasterObserver {
   #leader: LatestValue<LeaderInformation | undefined> | undefined;
   #isFollowing = false;
   readonly #survey: SurveyPoll;
+  #lastServers: readonly ServerSnapshot[] | undefined;
   #lastFindings: readonly Finding[] = [];
   /** Whether this master has noticed a change since then. */
   #hasChanged = true;
@@ -89,6 +90,11 @@ export class ClusterFeed implements MasterObserver {
     wanted.set(true);
     await this.#untilComplete(FIRST_EVENT_MS);
     return this.#isComplete.value ? this.#snapshot().findings() : this.#lastFindings;
+  }
+
+  /** The ZooKeeper servers at the end of the last collection, which `findings()` starts. */
+  servers(): readonly ServerSnapshot[] | undefined {
+    return this.#lastServers;
   }
 
   /** The current snapshot, without waiting. Undefined until all nodes were asked. */
@@ -191,7 +197,9 @@ export class ClusterFeed implements MasterObserver {
       const leader = this.#leaderKey();
       const since = monotonicNow();
       if (this.#isComplete.value) {
-        this.#lastFindings = this.#snapshot().findings();
+        const { snapshot, findings } = this.#snapshot();
+        this.#lastFindings = findings();
+        this.#lastServers = snapshot.servers;
         this.#hasChanged = false;
         if (!viewers.check()) return;
       }

@@ -31,6 +31,7 @@ export interface ClusterWatch extends AsyncDisposable {
   readonly calls: ClusterCalls;
   readonly audit: AuditLog;
   readonly findings: ClusterFeed["findings"];
+  readonly servers: ClusterFeed["servers"];
   readonly snapshot: ClusterFeed["snapshot"];
   /** Whether the history counts the service as up on this master. */
   readonly isServing: () => boolean;
@@ -73,6 +74,7 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
     calls: { document: () => feed.document(), events: hub },
     audit,
     findings: () => feed.findings(),
+    servers: () => feed.servers(),
     snapshot: () => feed.snapshot(),
     isServing: () => election?.recorder.isServing ?? false,
     endStreams: () => hub.endStreams(),

@@ -2,6 +2,8 @@ import { Gauge, type Registry } from "prom-client";
 import { VERSION } from "../../base/version.ts";
 import { type Finding, withConsequences } from "../../diagnosis/rules/finding.ts";
 import type { UnitStatus } from "../../supervisor/units/unit_group.ts";
+import { outdatedServers, SAFE_VERSION } from "../../diagnosis/ensemble/versions.ts";
+import type { ServerSnapshot } from "../../diagnosis/snapshot.ts";
 
 /** A gauge, and how its value follows from some facts. It is absent while there is no value. */
 export type Reading<Facts> =
@@ -44,6 +46,25 @@ export function registerFindings(registry: Registry): (findings: readonly Findin
   return (findings) => {
     gauge.reset();
     for (const { name, severity } of withConsequences(findings)) gauge.set({ name, severity }, 1);
+  };
+}
+
+/** Not a finding, because the alerts would fire for it. */
+export function registerOutdatedServers(
+  registry: Registry,
+): (servers?: readonly ServerSnapshot[]) => void {
+  const gauge = new Gauge({
+    name: "masterd_zookeeper_outdated",
+    help:
+      `1 for each server of the ensemble that is older than ${SAFE_VERSION}; masterd migrate-zookeeper replaces it.`,
+    labelNames: ["server", "version"],
+    registers: [registry],
+  });
+  return (servers) => {
+    gauge.reset();
+    for (const { name, version } of outdatedServers(servers)) {
+      gauge.set({ server: name, version }, 1);
+    }
   };
 }
 

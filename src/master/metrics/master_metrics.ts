@@ -9,9 +9,15 @@ import { FailoverTimer } from "../history/failover_timer.ts";
 import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../master_observer.ts";
 import { CommandMemory } from "./command_memory.ts";
 import { registerEvents } from "./events.ts";
-import { registerBuildInfo, registerFindings, registerGauges } from "./gauges.ts";
+import {
+  registerBuildInfo,
+  registerFindings,
+  registerGauges,
+  registerOutdatedServers,
+} from "./gauges.ts";
 import { registerProcessMetrics } from "./process_gauges.ts";
 import { type MeasuredFacts, STATUS_GAUGES } from "./status_gauges.ts";
+import type { ServerSnapshot } from "../../diagnosis/snapshot.ts";
 
 /**
  * The metrics of a master for Prometheus. No label contains names or texts of other programs, so
@@ -25,6 +31,7 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
   readonly #updateProcess = registerProcessMetrics(this.registry);
   readonly #failoverTimer = new FailoverTimer();
   readonly #updateFindings = registerFindings(this.registry);
+  readonly #updateServers = registerOutdatedServers(this.registry);
   readonly #facts: () => MeasuredFacts;
 
   constructor(facts: () => MeasuredFacts) {
@@ -32,13 +39,17 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     registerBuildInfo(this.registry);
   }
 
-  async read(findings: readonly Finding[] = []): Promise<MetricsText> {
+  async read(
+    findings: readonly Finding[] = [],
+    servers?: readonly ServerSnapshot[],
+  ): Promise<MetricsText> {
     this.#updateProcess();
     const facts = this.#facts();
     this.#updateStatus(facts);
     this.#events.droppedLogLines.reset();
     this.#events.droppedLogLines.inc(facts.status.droppedLogLines ?? 0);
     this.#updateFindings(findings);
+    this.#updateServers(servers);
     const { contentType } = this.registry;
     return { contentType, text: await this.registry.metrics() };
   }

@@ -29,6 +29,7 @@ import {
   wordsOf,
 } from "./service_settings.ts";
 import { StartCheck } from "./start_check.ts";
+import { ServerCheck } from "./server_check.ts";
 
 export interface DriftOptions {
   role: DaemonRole;
@@ -57,6 +58,7 @@ export class DriftCheck {
   readonly #options: DriftOptions;
   readonly #directories: { confDir: string; homeDir: string };
   readonly #files: NamedFiles;
+  readonly #servers: ServerCheck | undefined;
   #disk: { stamp: string; loaded: DiskConfiguration } | undefined;
   #key: Uint8Array | undefined;
   /** By their input. A master that notifies asks for the same ones every two seconds. */
@@ -70,6 +72,9 @@ export class DriftCheck {
     const { configuration: { confDir }, source } = this.#options = options;
     this.#directories = { confDir, homeDir: resolve(source.homeDir) };
     this.#files = new NamedFiles(confDir);
+    if (options.role === "master") {
+      this.#servers = new ServerCheck({ ...source, ...this.#directories });
+    }
   }
 
   /** If the disk does not answer in time, returns the last report, if any. */
@@ -135,8 +140,10 @@ export class DriftCheck {
     const ignored = configuration.driftIgnored ?? [];
     const isCompared = ({ name }: { name: string }) => !covers(ignored, name);
     const files = await this.#changedFiles();
+    const serverProblems = await this.#servers?.run(configuration);
     return {
       ...needs,
+      ...serverProblems?.length && { serverProblems },
       digests: null,
       keyedDigests: this.#key && await this.#digests(shared, ignored),
       ignored,

@@ -1,8 +1,8 @@
 #!/usr/bin/env bash
-# Prints the path of the tarball of the previous release, after building it from the history unless it exists.
+# Prints the path of the tarball of the previous release, or of the commit in the argument. It is built at the first use.
 set -euo pipefail
 
-readonly COMMIT=e21fafbc
+readonly COMMIT="${1:-e21fafbc}"
 readonly tarball="${PWD}/.cache/masterd-${COMMIT}.tar.gz" work="${PWD}/.cache/release.unfinished"
 if [[ ! -e "${tarball}" ]]; then
   rm -rf -- "${work}"

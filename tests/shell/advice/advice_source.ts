@@ -13,7 +13,7 @@ const RULE_FILES = ["diagnosis/rules", "flink"].flatMap((directory) =>
   readdirSync(resolve(SOURCES, directory), { recursive: true, encoding: "utf8" })
     .filter((name) => name.endsWith(".ts")).map((name) => resolve(SOURCES, directory, name))
 );
-const COMMAND = /(?<=[`(]|[Rr]un )masterd [a-z$][^`\\)"]*|[a-z-]+\.sh\b(?<!zkCli\.sh)/g;
+const COMMAND = /(?<=[`(]|[Rr]un )masterd [a-z$][^`\\)"]*|[a-z-]+\.sh\b/g;
 
 const texts = new Map<string, string>();
 

@@ -28,6 +28,7 @@ export const FLINK_TABLE: Table = {
 export const TABLE: Table = {
   rows: [...PROGRAM_ROWS, ...ELECTION_ROWS, ...FILES_ROWS],
   elsewhere: {
+    "integration/cli/znode_test.ts": ["wrong-acl", "zombie-in-queue"],
     "packages/unit_fit.sh": ["unit-mismatch"],
     "packages/advice.sh": [
       ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
@@ -36,7 +37,7 @@ export const TABLE: Table = {
     ],
   },
   withoutCommand: `
-    certificate-expiring restart-would-fail
+    certificate-expiring restart-would-fail zookeeper-would-not-start
     clock-jump clocks-apart command-not-stopped command-untracked resources-kept unit-on-standby
     disk-full duplicate-identity
     failsafe-active files-left-behind files-near-limit files-unrestorable
@@ -44,8 +45,8 @@ export const TABLE: Table = {
     host-check-failing host-down host-trouble leader-unreadable maintenance-ignored masters-busy
     masters-disconnected masters-unreachable missing-protection name-service no-lines
     port-range-full program-starting run-directory servers-alone state-unreadable
-    storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected wrong-acl
-    wrong-storage zombie-in-queue zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
+    storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected
+    wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
   `.trim().split(/\s+/),
 };

@@ -4,6 +4,7 @@ import { VERSION } from "../../../src/base/version.ts";
 import { readComponents } from "../../../tools/build/notices/components.ts";
 import { formatNotices } from "../../../tools/build/notices/format.ts";
 import { npmComponents } from "../../../tools/build/notices/sources.ts";
+import { pinnedJars } from "../../../tools/build/notices/jars.ts";
 
 const RUNTIME_SH = await Deno.readTextFile(new URL("../../../tools/runtime.sh", import.meta.url));
 const SUPPORTED = /SUPPORTED=(\S+)/.exec(RUNTIME_SH)![1]!;
@@ -18,7 +19,7 @@ Deno.test("third_party lists the supported Deno and all bundled packages (make n
   assert.ok(components.some(({ purl }) => purl === `pkg:cargo/deno@${SUPPORTED}`));
   assert.deepEqual(
     components.filter(({ runtimes }) => runtimes.length === 0).map(({ purl }) => purl),
-    npmComponents().map(({ purl }) => purl).sort(),
+    [...npmComponents(), ...pinnedJars()].map(({ purl }) => purl).sort(),
   );
 });
 
@@ -45,4 +46,11 @@ Deno.test("deno.lock omits bintrees, on which a plain deno compile overflows its
     !lock.includes("bintrees"),
     "Remove tdigest and bintrees again: see docs/development.md",
   );
+});
+
+Deno.test("each jar of pom.xml has a pinned checksum", async () => {
+  const sums = await Deno.readTextFile(
+    new URL("../../../third_party/zookeeper/SHA256SUMS", import.meta.url),
+  );
+  assert.deepEqual(sums.match(/\S+\.jar/g), pinnedJars().map(({ file }) => file).sort());
 });

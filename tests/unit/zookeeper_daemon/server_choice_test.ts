@@ -10,6 +10,8 @@ for (
     ["Debian's package", "auto", { debianJar: here }, "apache"],
     ["ZOOKEEPER_HOME", "auto", { debianJar: missing, zookeeperHome: "/opt/zookeeper" }, "apache"],
     ["an empty ZOOKEEPER_HOME", "auto", { debianJar: missing, zookeeperHome: "" }, "embedded"],
+    ["data of Apache ZooKeeper", "auto", { debianJar: missing, dataKind: "apache" }, "apache"],
+    ["data of the embedded server", "auto", { debianJar: here, dataKind: "embedded" }, "embedded"],
     ["several servers", "auto", { debianJar: missing, serverCount: 3 }, "apache"],
     ["the embedded server configured", "embedded", { debianJar: here }, "embedded"],
     ["Apache ZooKeeper configured", "apache", { debianJar: missing }, "apache"],

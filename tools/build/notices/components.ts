@@ -4,7 +4,7 @@ export interface Component {
   readonly purl: string;
   /** An SPDX expression; empty if the package declares none. */
   readonly license: string;
-  /** The versions of Deno that contain it; empty if it is a part of the bundle. */
+  /** The versions of Deno that contain it; empty if it is a part of the bundle, or a jar. */
   readonly runtimes: readonly string[];
 }
 

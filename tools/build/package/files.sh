@@ -14,7 +14,7 @@ copy_shipped_files() { # DIRECTORY
   git ls-files -z "${SHIPPED[@]}" | xargs -0 cp --parents --target-directory="$1"
   # A tarball that is unpacked over an installation must not replace its configuration.
   mv -- "$1/conf" "$1/conf.example"
-  tools/deno.sh run --quiet --allow-read tools/build/sbom.ts "$(tools/runtime.sh --version)" >"$1/third_party/sbom.cdx.json"
+  tools/deno.sh run --quiet --allow-read tools/build/sbom.ts "$(tools/runtime.sh --version)" "$1" >"$1/third_party/sbom.cdx.json"
 }
 
 project_version() { sed -n 's/^  "version": "\(.*\)",$/\1/p' deno.json; }

@@ -15,6 +15,7 @@ Summary: Runs a command on exactly one of several hosts
 License: Apache-2.0
 AutoReqProv: no
 Requires: bash, coreutils, findutils, grep, gzip, tar, util-linux, glibc >= 2.27, libgcc_s.so.1()(64bit)
+Recommends: (java-headless or java-17-openjdk-headless or java-21-openjdk-headless)
 Requires(post): /usr/sbin/useradd
 
 %description

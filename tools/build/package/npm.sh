@@ -10,6 +10,6 @@ source tools/build/package/files.sh
 unset npm_config_pack_destination npm_config_dry_run
 
 rm -rf dist/npm
-copy_shipped_files dist/npm
 tools/build/launcher.sh dist/npm none
+copy_shipped_files dist/npm
 echo npm >dist/npm/PACKAGE

@@ -179,7 +179,7 @@ Election:
       The queue of candidates in ZooKeeper contains a persistent node. Such a node never disappears,
       so no master behind it can become leader.
     remedy: >-
-      Delete the node with `zkCli.sh delete PATH`. `masterd doctor` prints the path.
+      Delete the node with `masterd znode delete PATH`. `masterd doctor` prints the path.
   zombie-latch:
     meaning: >-
       No master can become leader, because the first node in the queue of candidates does not lead.
@@ -187,7 +187,7 @@ Election:
     remedy: >-
       `masterd doctor` says which case it is. The node of a dead master disappears after the session
       timeout. Kill a frozen master. Stop another program, or give it its own cluster ID. Delete a
-      persistent node with `zkCli.sh delete PATH`.
+      persistent node with `masterd znode delete PATH`.
 
 Masters and workers:
   cannot-lead:
@@ -392,7 +392,7 @@ ZooKeeper:
     remedy: >-
       Compare `high-availability.zookeeper.client.acl`,
       `high-availability.zookeeper.client.authorization` and the SASL user on all hosts. Or correct
-      the permissions with `zkCli.sh setAcl -R`, as the user that created the nodes.
+      the permissions with `masterd znode set-acl PATH ACL`, as the user that created the nodes.
   zookeeper-disk:
     meaning: >-
       The data directory of a ZooKeeper server is full, read-only or hangs. A server that cannot
@@ -643,6 +643,14 @@ Configuration:
       `masterd.jobmanager.user` if the program needs it. The master notices that by itself. Do not
       restart it before then, unless it needs a group or a setting of its unit that was added after
       its start.
+  zookeeper-would-not-start:
+    meaning: >-
+      A ZooKeeper server lacks something for [its next start](monitoring.md#the-next-start), such as
+      Java, a jar, a key store or access to its data. A running server is not affected yet.
+    remedy: >-
+      Repair that before the server or its host restarts. If you correct `JAVA_HOME` or
+      `ZOOKEEPER_HOME`, restart the server afterwards, because masters test with the variables of
+      its last start.
   unit-mismatch:
     meaning: >-
       The systemd unit of a master [does not fit the

@@ -50,7 +50,7 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   JAVA_TOOL_OPTIONS: FLINK_JVM,
   JDK_JAVA_OPTIONS: FLINK_JVM,
   FLINK_TM_COMPUTE_NUMA: "With Flink: overrides taskmanager.compute.numa.",
-  JAVA_HOME: "The Java of Apache ZooKeeper (default: java on PATH).",
+  JAVA_HOME: "The Java of Apache ZooKeeper (default, and if it is missing: java on PATH).",
   JVMFLAGS: "Java options for Apache ZooKeeper, separated by blanks.",
   ZK_HEAP: "Heap of Apache ZooKeeper in megabytes (default: 256).",
   MASTERD_DAEMON_HOST: SCRIPTS,
@@ -90,7 +90,7 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   HADOOP_CONF_DIR: "Directory of hdfs-site.xml if masterd.storage.hdfs.conf-dir is not set.",
   HADOOP_USER_NAME: "HDFS user name if masterd.storage.hdfs.user is not set.",
   ZOOKEEPER_HOME:
-    "Directory of Apache ZooKeeper. If set, masterd.zookeeper.server: auto selects apache.",
+    "Directory of an Apache ZooKeeper to use instead of the shipped one. If set, masterd.zookeeper.server: auto selects apache for a new server.",
   HOME: "Home directory, used in error messages about paths.",
   NO_COLOR: "If set and not empty, disables colors.",
   TERM: "The value dumb disables colors.",

@@ -14,6 +14,7 @@ import { printWarnings } from "../../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exit_codes.ts";
 import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
+import { describeServers, serverLine } from "../../local_servers.ts";
 
 const REMOVALS = {
   kernel:
@@ -50,12 +51,14 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   const problems = findings.problems.toSorted(byPlace);
   const warnings = findings.warnings.toSorted(byPlace);
   const lease = summarizeLease(loaded, preflight.zooCfg);
+  const zookeeper = await describeServers({ ...loaded, context, signal });
   if (context.options.flag("json")) {
     const placed = (list: readonly Problem[]) =>
       list.map(({ mayPass: _, ...problem }) => ({ ...problem, place: formatPlace(problem) }));
     context.print(JSON.stringify({
       settings: loaded.settings,
       lease: lease ?? null,
+      zookeeper,
       warnings: placed(warnings),
       problems: placed(problems),
     }));
@@ -63,6 +66,7 @@ export async function checkConfig(context: CommandContext): Promise<number> {
     for (const { key, value, origin, hasEffect } of loaded.settings) {
       context.print(`${key}: ${value}  # ${origin}${hasEffect ? "" : ", no effect here"}`);
     }
+    for (const server of zookeeper) context.print(serverLine(server));
     if (lease !== undefined) context.print(`# ${leaseText(lease)}`);
     if (lease?.virtualIpRemoval) context.print(`# virtual IP: ${REMOVALS[lease.virtualIpRemoval]}`);
   }

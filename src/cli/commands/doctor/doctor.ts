@@ -12,19 +12,21 @@ import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { configuredTarget } from "../switchover/switchover.ts";
 import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
+import { checkLocalServers } from "../../local_servers.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const name = await configuredTarget(context.options, loaded.configuration);
   return await interruptible(context, async (signal) => {
-    const snapshot = await collectEverything(loaded, {
+    const cluster = await collectEverything(loaded, {
       ...findDirectories(context),
       zookeeperHome: context.environment.ZOOKEEPER_HOME,
       openStorage: (session) =>
         openClusterStorage(loaded.configuration, { session, logger: SILENT_LOGGER }),
       signal,
     });
+    const snapshot = { ...cluster, ...await checkLocalServers({ ...loaded, context, signal }) };
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
     const outputs = isWell(diagnosis) ? [] : await collectOutputs(snapshot, { ...loaded, signal });

@@ -1,5 +1,5 @@
 import { listed } from "../../../base/text/phrases.ts";
-import { versionLines } from "../../../diagnosis/ensemble/versions.ts";
+import { serverNotes } from "../../../diagnosis/ensemble/versions.ts";
 import { commandOf, stateProblem } from "../../../diagnosis/rules/command.ts";
 import type { Finding, Severity } from "../../../diagnosis/rules/finding.ts";
 import { applyRules, ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
@@ -45,7 +45,7 @@ export function formatDiagnosis(
     ...outputs.map(replyText),
     ...protectionLines(snapshot),
     ...bootNote(withoutUnit),
-    ...versionLines(snapshot.servers),
+    ...serverNotes(snapshot).map((note) => `note: ${note}`),
   ].join(
     "\n",
   );
@@ -83,6 +83,7 @@ export function diagnosisJson(diagnosis: DoctorReport): string {
     findings,
     prospect: candidate ?? null,
     ...(diagnosis.outputs?.length && { outputs: diagnosis.outputs }),
+    notes: serverNotes(snapshot),
     facts: factsJson(snapshot),
   });
 }

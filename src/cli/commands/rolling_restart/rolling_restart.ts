@@ -3,7 +3,7 @@ import { longestStopMs } from "../../../config/sections/command_configuration.ts
 import type { Configuration } from "../../../config/configuration.ts";
 import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
-import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
+import { monitorCluster, reportOldServers } from "../../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../../hosts/errors.ts";
 import { configuredMasters, configuredServers, configuredWorkers } from "../../../hosts/host.ts";
 import { releaseProgramUnits, requireSafeUnits } from "../../../hosts/program_units/protection.ts";
@@ -19,6 +19,7 @@ import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
+import { rejectFailingStarts } from "../../../hosts/servers/host_steps.ts";
 
 /** Restarts all daemons without downtime. */
 export async function rollingRestart(context: CommandContext): Promise<number> {
@@ -38,6 +39,7 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
     const restarter = new SystemdUnits().restarter(scriptRestarter(operation), options);
     const restart = new RollingRestart({ ...options, cluster, restarter });
     await restart.check();
+    if (!plan.isForced) await rejectFailingStarts(plan.servers ?? [], operation);
     if (configuration.jobmanager.command?.units) {
       // All hosts protect a new unit before any of them starts it.
       await requireSafeUnits(configuration, operation);
@@ -46,6 +48,7 @@ export async function rollingRestart(context: CommandContext): Promise<number> {
     try {
       await restart.run();
       await releaseProgramUnits(configuration, operation);
+      await reportOldServers(configuration, operation);
       return EXIT_OK;
     } catch (error) {
       if (error instanceof OperationError) operation.output.printError(`[ERROR] ${error.message}`);

@@ -38,6 +38,7 @@ import type { ServiceStatus } from "../../../api/cluster_document.ts";
 import type { Finding } from "../../../diagnosis/rules/finding.ts";
 import { isDrift } from "../../../diagnosis/rules/drift_rules.ts";
 import { ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
+import { serverNotes } from "../../../diagnosis/ensemble/versions.ts";
 
 /** The first line of status and doctor. */
 export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
@@ -190,7 +191,7 @@ export function notesOf(snapshot: ClusterSnapshot): string[] {
     failsafe?.kind === "off" && isDownForMaintenance(snapshot) &&
     `failsafe mode is off: ${failsafe.problem}`,
   ].filter((note) => typeof note === "string");
-  return [...idle, ...others, ...assumptions];
+  return [...idle, ...others, ...assumptions, ...serverNotes(snapshot)];
 }
 
 function programLine(snapshot: ClusterSnapshot): string[] {

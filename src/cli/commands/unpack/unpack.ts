@@ -2,10 +2,11 @@ import { resolve } from "node:path";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { VERSION } from "../../../base/version.ts";
 import { BUNDLED_FILES } from "../../../hosts/bundled_file_list.ts";
-import { sumOf, writeBundledFiles } from "../../../hosts/bundled_files.ts";
+import { sumOf, writeBundledFiles, writeJars } from "../../../hosts/bundled_files.ts";
 import { formatSums, sha256Of } from "../../../hosts/deploy/manifest.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { asLocalFileError } from "../../errors.ts";
+import { JARS_DIRECTORY, readContainedJars } from "../../../zookeeper_daemon/shipped_jars.ts";
 
 /** Writes the bundled files with VERSION and SHA256SUMS, so that `upgrade` can treat them like a tarball. */
 export async function unpack(context: CommandContext): Promise<number> {
@@ -14,6 +15,10 @@ export async function unpack(context: CommandContext): Promise<number> {
   const sums = new Map(Object.entries(files).map(([path, text]) => [path, sumOf(text)]));
   await asLocalFileError(`write in ${directory}`, async () => {
     sums.set("masterd", await sha256Of(context.programFile!));
+    writeJars(resolve(directory, JARS_DIRECTORY));
+    for (const [name, bytes] of readContainedJars()) {
+      sums.set(`${JARS_DIRECTORY}/${name}`, sumOf(bytes));
+    }
     writeBundledFiles({ ...files, SHA256SUMS: formatSums(sums) }, directory);
   });
   return EXIT_OK;

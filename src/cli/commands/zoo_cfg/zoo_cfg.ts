@@ -1,10 +1,13 @@
 import { join } from "node:path";
-import { completeZooCfg, type DataDirectories } from "../../../config/zoo_cfg/apache_server.ts";
+import {
+  completeZooCfg,
+  type DataDirectories,
+  javaOptionsOf,
+} from "../../../config/zoo_cfg/apache_server.ts";
 import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../../config/zoo_cfg/embedded_server.ts";
 import { parseServerChoice } from "../../../config/values/zookeeper_server.ts";
-import { isEnabled, parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
-import { JAAS_FILE_KEY } from "../../../config/zoo_cfg/known_settings.ts";
+import { parseJavaProperties } from "../../../config/zoo_cfg/java_properties.ts";
 import { clientListener, findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
 import { isWildcard } from "../../../net/locality.ts";
 import { reviewZooCfg } from "../../../config/zoo_cfg/warnings.ts";
@@ -12,11 +15,16 @@ import { withoutOwnLoopback } from "../../../config/zoo_cfg/etc_hosts.ts";
 import { findAddressFor, readEtcHosts } from "../../../config/local_host.ts";
 import {
   claimDataDirectory,
+  dataDirectoriesOf,
   isOwnDirectory,
   replaceFile,
 } from "../../../zookeeper_daemon/data_directory.ts";
 import { checkSecurityFiles } from "../../../zookeeper_daemon/security.ts";
-import { chooseServer, type ServerKind } from "../../../zookeeper_daemon/server_choice.ts";
+import {
+  chooseServer,
+  kindOfData,
+  type ServerKind,
+} from "../../../zookeeper_daemon/server_choice.ts";
 import { refuseEmbeddedData } from "../../../zookeeper_daemon/embedded_directory.ts";
 import type { ApacheServer, Readiness } from "../../../hosts/daemons/apache_zookeeper.ts";
 import { findDirectories } from "../../configuration_files.ts";
@@ -24,14 +32,15 @@ import { EXIT_OK } from "../../../base/exit_codes.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
 import {
-  dataDirectoriesOf,
   embeddedDirectoriesOf,
   reportDefaultDirectory,
   warnOfDirectory,
 } from "../zookeeper/directories.ts";
-
-/** The setting for servers with several addresses. */
-const MULTI_ADDRESS = "multiAddress.enabled";
+import {
+  GENERATED_CONFIG,
+  readLastStart,
+  withLastStart,
+} from "../../../zookeeper_daemon/last_start.ts";
 
 /** Prints the complete configuration of a ZooKeeper server or one of its settings, or prepares its start. */
 export async function zooCfg(context: CommandContext): Promise<number> {
@@ -92,13 +101,15 @@ async function completeForHost(
 }
 
 async function serverOf(
-  { servers }: ZooCfg,
+  zooCfg: ZooCfg,
   wanted: string,
-  { environment }: CommandContext,
+  context: CommandContext,
 ): Promise<ServerKind> {
+  const peerId = context.options.integer("peer-id", 255);
   return await chooseServer(parseServerChoice(wanted), {
-    serverCount: servers.length,
-    zookeeperHome: environment.ZOOKEEPER_HOME,
+    dataKind: await kindOfData(zooCfg, { ...findDirectories(context), peerId }),
+    serverCount: zooCfg.servers.length,
+    zookeeperHome: context.environment.ZOOKEEPER_HOME,
   });
 }
 
@@ -130,13 +141,9 @@ async function install(
   const isNew = await claimDataDirectory(dataDir, peerId, printError);
   if (dataLogDir !== undefined) await claimDataDirectory(dataLogDir, peerId, printError);
   if (isNew) reportDefaultDirectory(zooCfg, { peerId, dataDir }, context);
-  const configFile = join(dataDir, "masterd-zoo.cfg");
-  await replaceFile(configFile, completed);
-  // In the file, this setting has no effect on the servers, because ZooKeeper parses them first.
-  const javaOptions = isEnabled(zooCfg, MULTI_ADDRESS) ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
-  const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
-  if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
-  return { configFile, javaOptions, readiness: readiness(zooCfg, peerId) };
+  const configFile = join(dataDir, GENERATED_CONFIG);
+  await replaceFile(configFile, withLastStart(completed, await readLastStart(dataDir)));
+  return { configFile, javaOptions: javaOptionsOf(zooCfg), readiness: readiness(zooCfg, peerId) };
 }
 
 // How the start script checks that the server is ready: with srvr, or for TLS only with a connection. A server that

@@ -1,35 +1,11 @@
 import { join } from "node:path";
-import type { DataDirectories } from "../../../config/zoo_cfg/apache_server.ts";
-import { findZooServer, type ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
-import { shareHost } from "../../../config/zoo_cfg/ports.ts";
-import { localHostTest } from "../../../config/local_host.ts";
-import { findDataDirectory } from "../../../zookeeper_daemon/data_directory.ts";
+import type { ZooCfg } from "../../../config/zoo_cfg/zoo_cfg.ts";
+import { dataDirectoriesOf } from "../../../zookeeper_daemon/data_directory.ts";
 import { embeddedDirectory } from "../../../zookeeper_daemon/embedded_directory.ts";
 import type { CommandContext } from "../../command_context.ts";
 
 /** Temporary directories. If a server loses its data, acknowledged writes of the whole ensemble can be lost. */
 const TEMPORARY = /^\/(?:tmp|var\/tmp|dev\/shm|run)(?:\/|$)/;
-
-/** The data directories of a server on this host. */
-export async function dataDirectoriesOf(
-  zooCfg: ZooCfg,
-  { peerId: id, homeDir, isInstalled }: { peerId: number; homeDir: string; isInstalled: boolean },
-): Promise<DataDirectories> {
-  const peer = findZooServer(zooCfg, id);
-  const isLocal = localHostTest();
-  // A server that is being installed here runs on this host, even if the file contains an unknown name for it.
-  const isHere = isInstalled || (peer !== undefined && isLocal(peer.host));
-  const hasNeighbours = peer !== undefined &&
-    zooCfg.servers.some((other) =>
-      other !== peer && (shareHost(peer, other) || isHere && isLocal(other.host))
-    );
-  const ownDirectory = (directory: string) => findDataDirectory(directory, { id, hasNeighbours });
-  const dataDir = zooCfg.dataDir === undefined
-    ? join(homeDir, "state", `zookeeper-${id}`)
-    : await ownDirectory(zooCfg.dataDir);
-  if (zooCfg.dataLogDir === undefined) return { dataDir };
-  return { dataDir, dataLogDir: await ownDirectory(zooCfg.dataLogDir) };
-}
 
 /**
  * The data directory of the embedded server, which is a subdirectory of `dataDir`. Warns of temporary directories, and

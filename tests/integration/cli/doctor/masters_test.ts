@@ -75,7 +75,7 @@ Deno.test("doctor reports a candidate other than masterd that blocks the queue o
   const forEver = await doctor(cluster, name);
   assert.deepEqual([forEver.code, forEver.verdict.name], [1, "zombie-latch"]);
   assert.match(forEver.verdict.sentence, /curator .* is a persistent node/);
-  assert.equal(forEver.verdict.advice, `Delete the node: zkCli.sh delete ${persistent}`);
+  assert.equal(forEver.verdict.advice, `Delete the node: masterd znode delete ${persistent}`);
   assert.equal(forEver.prospect?.name, "stuck");
 
   await zk.delete(persistent);

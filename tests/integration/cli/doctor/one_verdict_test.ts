@@ -140,7 +140,7 @@ const STATES: readonly State[] = [
   ["zombie-in-queue", "warning", "refused", async (_, changes) => {
     const zk = await changes.enqueue("persistentSequential");
     return {
-      advice: /^Delete the node: zkCli.sh delete (\S+)$/,
+      advice: /^Delete the node: masterd znode delete (\S+)$/,
       follow: (path) => zk.delete(path),
     };
   }],

@@ -54,7 +54,7 @@ Deno.test("resolveEmbeddedZooCfg() reads limits and the superuser", () => {
 Deno.test("resolveEmbeddedZooCfg() refuses several servers, and suggests Apache ZooKeeper", () => {
   const message = refusal(["server.1=a:2888:3888", "server.2=b:2888:3888"]);
   assert.match(message, /^conf\/zoo\.cfg:2: names 2 servers, but the embedded server .* alone/);
-  assert.match(message, /apt-get install zookeeper.* masterd\.zookeeper\.server: apache/);
+  assert.match(message, /set masterd\.zookeeper\.server: apache/);
 });
 
 Deno.test("resolveEmbeddedZooCfg() lists keys without effect, and unknown ones that are not misspellings", () => {

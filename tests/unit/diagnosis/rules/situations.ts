@@ -741,6 +741,11 @@ export const SITUATIONS: readonly [
     /^The next start or connection would fail: cannot read a\.pem \(on b:8081\)$/,
   ],
   [
+    "zookeeper-would-not-start",
+    configured({ serverProblems: ["server 2: Cannot run java"] }),
+    /^ZooKeeper would not start again: server 2: Cannot run java \(on b:8081\)$/,
+  ],
+  [
     "certificate-expiring",
     configured({ expiring: ["a.pem expires"] }),
     /^New connections will soon fail: a\.pem expires \(on b:8081\)$/,

@@ -33,6 +33,7 @@ function healthy(name: string, address: string): InspectedHost {
     watchdogFacts: {},
     hasSystemd: true,
     hasJava: true,
+    hasZooKeeperHome: false,
     apache: "installed",
     apacheVersion: "3.9.4",
     hidden: [],
@@ -45,6 +46,8 @@ function healthy(name: string, address: string): InspectedHost {
 function resolving(a: string[], b = ["10.0.0.2"]): Pick<InspectedHost, "resolved"> {
   return { resolved: new Map(Object.entries({ a, b })) };
 }
+
+const SHIPPED = { id: 1, kind: "apache", isInEnsemble: true, isShipped: true } as const;
 
 const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   ["no problem", {}],
@@ -63,6 +66,18 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   ["another user for its commands", { uid: 0, storageDir: undefined, changesUser: true }],
   ["no Java", { hasJava: false }, /^error: Java is missing/],
   ["no ZooKeeper", { apache: "absent" }, /^error: Apache ZooKeeper is missing/],
+  ["only the shipped ZooKeeper", { apache: "absent", server: SHIPPED }],
+  ["an old ZooKeeper beside the shipped one", { apache: "old", server: SHIPPED }],
+  [
+    "the shipped ZooKeeper, but no Java",
+    { hasJava: false, server: SHIPPED },
+    /^error: .*apt-get install default-jre-headless, or dnf install java/,
+  ],
+  [
+    "an old ZOOKEEPER_HOME",
+    { apacheVersion: "3.8.4", hasZooKeeperHome: true, server: SHIPPED },
+    /^note: .*unset ZOOKEEPER_HOME/,
+  ],
   ["ZooKeeper 3.4", { apache: "old" }, /^error: .*older than 3\.5; .* >>\/root\/\.bash_profile`$/],
   ["ZooKeeper 3.8.0", { apacheVersion: "3.8.0" }, /^note: ZooKeeper 3\.8\.0 can lose state/],
   ["a single ZooKeeper 3.8.0", { apacheVersion: "3.8.0", server: { id: 1, kind: "apache" } }],

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { environmentText, followLogin } from "../../../../src/hosts/units/environment_file.ts";
+import {
+  environmentText,
+  followLogin,
+  parseAssignments,
+} from "../../../../src/hosts/units/environment_file.ts";
 
 // Later versions must still read this.
 const STORED = `# Variables of the daemons and their commands. masterd keeps your changes.
@@ -36,4 +40,12 @@ Deno.test("followLogin() keeps an edited line, and reports only a conflict", () 
 
 Deno.test("followLogin() keeps a path that sudo has removed from the environment", () => {
   assert.equal(followLogin(STORED, {}).text, STORED);
+});
+
+Deno.test("parseAssignments() reads what masterd and operators write", () => {
+  const JVMFLAGS = '-Da="b c" -Dd=$e\\f';
+  const text = `${
+    environmentText({ JVMFLAGS, JAVA_HOME: "/old" })
+  }JAVA_HOME=/new \n#PATH=/no\n ZK_HEAP='64'\n`;
+  assert.deepEqual(parseAssignments(text), { JVMFLAGS, JAVA_HOME: "/new", ZK_HEAP: "64" });
 });

@@ -1,0 +1,100 @@
+/**
+ * The next start of the ZooKeeper servers of this host, as commands see it.
+ * @module
+ */
+import type { Configuration } from "../config/configuration.ts";
+import { localHostTest, resolveLocalNames } from "../config/local_host.ts";
+import { loadZooCfg } from "../config/syntax/conf_file.ts";
+import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
+import { runAsServer } from "../hosts/servers/server_user.ts";
+import type { StartReport, StartStep } from "../hosts/servers/start_steps.ts";
+import { usedServerIds } from "../zookeeper_daemon/next_start.ts";
+import type { CommandContext } from "./command_context.ts";
+import { findDirectories } from "./configuration_files.ts";
+
+export interface LocalCall {
+  readonly context: CommandContext;
+  readonly configuration: Configuration;
+  readonly signal: AbortSignal;
+}
+
+type DescribedServer = StartReport & { id: number };
+
+export function runLocalStep(
+  step: Pick<StartStep, "act" | "peerId" | "only">,
+  { context, configuration, signal, isPassive = false }: LocalCall & { isPassive?: boolean },
+): Promise<StartReport> {
+  const { environment, flink } = context;
+  return runAsServer(
+    {
+      ...step,
+      ...findDirectories(context),
+      environment,
+      choice: configuration.zookeeper.server,
+      flinkDir: flink?.homeDir,
+    },
+    { isPassive, javaHome: flink?.values.get("env.java.home"), signal },
+  );
+}
+
+/** None without a valid zoo.cfg, which other checks report. */
+export async function localServerIds({ context, configuration }: LocalCall): Promise<number[]> {
+  const { confDir, highAvailability: { mode }, zookeeper } = configuration;
+  const zooCfg = await loadZooCfg(confDir, findDirectories(context)).catch(() => undefined);
+  if (zooCfg === undefined || mode.kind !== "zookeeper") return [];
+  const isOwnName = localHostTest();
+  const names = zooCfg.servers.map(({ host }) => host);
+  const aliases = await resolveLocalNames(names.some(isOwnName) ? [] : names);
+  // Behind NAT, only the caller knows the name of this host.
+  const isLocal = (host: string) =>
+    isOwnName(host) || aliases.has(host) || host === context.environment.MASTERD_DAEMON_HOST;
+  return usedServerIds(zooCfg, { zookeeper, isLocal });
+}
+
+/** For doctor. */
+export async function checkLocalServers(
+  call: LocalCall,
+): Promise<Pick<ClusterSnapshot, "serverProblems" | "localServerNotes">> {
+  const [serverProblems, localServerNotes]: [string[], string[]] = [[], []];
+  for (const peerId of await localServerIds(call)) {
+    try {
+      const { problem, origin, description } = await runLocalStep({ act: "check", peerId }, {
+        ...call,
+        isPassive: true,
+      });
+      if (problem) serverProblems.push(`server ${peerId}: ${problem}`);
+      if (origin === "home") {
+        localServerNotes.push(`ZooKeeper server ${peerId} would start ${description}`);
+      }
+    } catch (error) {
+      call.signal.throwIfAborted();
+      localServerNotes.push(
+        `doctor cannot test the next start of ZooKeeper server ${peerId}: ${
+          (error as Error).message
+        }`,
+      );
+    }
+  }
+  return { serverProblems, localServerNotes };
+}
+
+/** For check-config, which looks up no names. If no server has a name of this host, the first one stands for all. */
+export async function describeServers(call: LocalCall): Promise<DescribedServer[]> {
+  const { confDir, highAvailability: { mode } } = call.configuration;
+  const zooCfg = await loadZooCfg(confDir, findDirectories(call.context)).catch(() => undefined);
+  if (zooCfg === undefined || mode.kind !== "zookeeper") return [];
+  const isLocal = localHostTest();
+  const own = zooCfg.servers.filter(({ host }) => isLocal(host));
+  const ids = zooCfg.servers.length === 0
+    ? usedServerIds(zooCfg, { ...call.configuration, isLocal })
+    : (own.length > 0 ? own : zooCfg.servers.slice(0, 1)).map(({ id }) => id);
+  return await Promise.all(ids.map(async (id) => ({
+    id,
+    ...await runLocalStep({ act: "describe", peerId: id }, { ...call, isPassive: true })
+      .catch((error: Error) => ({ problem: `cannot tell what would start: ${error.message}` })),
+  })));
+}
+
+export function serverLine({ id, description, problem }: DescribedServer): string {
+  return `# ZooKeeper server ${id}: ${problem ?? `this host would start ${description}`}`;
+}

@@ -1,0 +1,104 @@
+/**
+ * Runs a step with the user and the variables with which a ZooKeeper server of this host would start: those of its unit,
+ * or else the owner of its data and the variables of this shell.
+ * @module
+ */
+import * as v from "valibot";
+import type { Environment } from "../../config/environment.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
+import { ignoreMissing } from "../../os/files.ts";
+import { ownProgram } from "../../os/own_program.ts";
+import { findServerData } from "../../zookeeper_daemon/next_start.ts";
+import { OperationError } from "../errors.ts";
+import { parseAssignments } from "../units/environment_file.ts";
+import { propertyOf, readUnitSettings } from "../units/mismatches.ts";
+import { call } from "../units/systemd.ts";
+import { findUnits, type Unit } from "../units/unit.ts";
+import { runStartStep, StartReport, type StartStep } from "./start_steps.ts";
+import { TRIAL_TIMEOUT_MS } from "./trial.ts";
+
+interface Caller {
+  /** Set for commands that only look. They use no sudo, and their shell need not be the one that starts servers. */
+  readonly isPassive: boolean;
+  /** Flink's env.java.home, which takes precedence over JAVA_HOME. */
+  readonly javaHome?: string;
+  readonly signal: AbortSignal;
+}
+
+type Account = Pick<StartStep, "environment" | "isEnvironmentPartial" | "hidden"> & {
+  uid?: number;
+};
+
+const VARIABLE =
+  /^(?:PATH|(?:ZOOKEEPER|JAVA)_HOME|JVMFLAGS|ZK_HEAP|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS)$/;
+const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
+
+/** Throws if this user cannot act as that of the server. A server that masterd does not run here passes `check`. */
+export async function runAsServer(wanted: StartStep, caller: Caller): Promise<StartReport> {
+  const unit = (await findUnits(wanted)).find(({ kind, instance }) =>
+    kind === "zookeeper" && instance === `${wanted.peerId}`
+  );
+  const { uid, ...account } = unit
+    ? await accountOfUnit(unit, caller)
+    : await accountOfScripts(wanted, caller);
+  if (uid === undefined && wanted.act === "check") return {};
+  const variables = Object.entries({
+    ...account.environment,
+    ...caller.javaHome && { JAVA_HOME: caller.javaHome },
+  })
+    .filter(([name, value]) => value && VARIABLE.test(name));
+  const step = { ...wanted, ...account, environment: Object.fromEntries(variables) };
+  const isRoot = Deno.uid() === 0;
+  if (uid === undefined || uid === Deno.uid() || isRoot && step.act === "describe") {
+    return await runStartStep(step, caller.signal);
+  }
+  if (!isRoot && caller.isPassive) throw new OperationError(`it runs as another user (UID ${uid})`);
+  const reply = await call([
+    ...isRoot ? [] : ["sudo", "-n"],
+    ...[
+      "setpriv",
+      `--reuid=${uid}`,
+      `--regid=${await call(["id", "-g", `${uid}`])}`,
+      "--init-groups",
+    ],
+    // The variables of root may contain secrets, and name directories that the user cannot enter.
+    ...["env", "-i", `PATH=${SYSTEMD_PATH}`, ...ownProgram(), "zookeeper-start", "step"],
+  ], { input: JSON.stringify(step), cwd: "/", timeoutMs: 2 * TRIAL_TIMEOUT_MS });
+  return v.parse(StartReport, JSON.parse(reply));
+}
+
+async function accountOfScripts(step: StartStep, { isPassive }: Caller): Promise<Account> {
+  return {
+    uid: (await findServerData(await loadZooCfg(step.confDir, step), step))?.uid,
+    environment: { PATH: Deno.env.get("PATH"), ...step.environment },
+    isEnvironmentPartial: isPassive && step.act === "check",
+  };
+}
+
+async function accountOfUnit(unit: Unit, { isPassive }: Caller): Promise<Account> {
+  const settings = await readUnitSettings(unit);
+  const get = (name: string) => propertyOf(settings, name);
+  const words = get("Environment").match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
+  let environment: Environment = {
+    PATH: SYSTEMD_PATH,
+    ...parseAssignments(words.map((word) => word.replace(/^"(\w+=)/, '$1"')).join("\n")),
+  };
+  let isEnvironmentPartial = false;
+  for (const [, path] of get("EnvironmentFiles").matchAll(/(\/.*?) \(ignore_errors=\w+\)/g)) {
+    const text = await Deno.readTextFile(path!).catch(ignoreMissing)
+      .catch((error) => isPassive ? Promise.reject(error) : unit.systemd.run(["cat", path!]))
+      .catch(() => void (isEnvironmentPartial = true));
+    environment = { ...environment, ...parseAssignments(text ?? "") };
+  }
+  return {
+    uid: settings.isUserUnit
+      ? Deno.uid()!
+      : Number(await call(["id", "-u", get("User") || "root"])),
+    environment,
+    isEnvironmentPartial,
+    hidden: [
+      ...get("ProtectHome") === "yes" ? ["/home", "/root", "/run/user"] : [],
+      ...get("PrivateTmp") === "yes" ? ["/tmp", "/var/tmp"] : [],
+    ],
+  };
+}

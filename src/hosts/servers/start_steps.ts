@@ -1,0 +1,115 @@
+/**
+ * Inspects or changes the next start of a ZooKeeper server on this host. server_user.ts runs these steps as its user.
+ * @module
+ */
+import * as v from "valibot";
+import { StartError } from "../../base/start_error.ts";
+import { readLastStart, writeLastStart } from "../../zookeeper_daemon/last_start.ts";
+import {
+  checkNextStart,
+  findServerData,
+  type LocalServer,
+  type NextStart,
+  planNextStart,
+} from "../../zookeeper_daemon/next_start.ts";
+import { call } from "../units/systemd.ts";
+import { tryJava, tryServer } from "./trial.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
+import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
+import { checkSecurityFiles } from "../../zookeeper_daemon/security.ts";
+import { APACHE } from "../../zookeeper_daemon/embedded_directory.ts";
+
+export interface StartStep extends LocalServer {
+  /** `try` starts a trial server of the origin in `only`, and `select` makes that the origin of the next start. */
+  readonly act: "describe" | "check" | "try" | "select";
+  /** Set if `environment` may lack variables of the server. Those of its last start are used for them. */
+  readonly isEnvironmentPartial?: boolean;
+  /** The directories that the sandbox of its unit hides. */
+  readonly hidden?: readonly string[];
+}
+
+/** Hosts exchange this, so its fields must keep their meaning. */
+export type StartReport = v.InferOutput<typeof StartReport>;
+export const StartReport = v.object({
+  /** What would have started before this step. */
+  origin: v.optional(v.picklist(["shipped", "host", "home", "embedded"])),
+  description: v.optional(v.string()),
+  /** What the trial server has reported. */
+  version: v.optional(v.string()),
+  problem: v.optional(v.string()),
+});
+
+export async function runStartStep(step: StartStep, signal: AbortSignal): Promise<StartReport> {
+  const report: StartReport = {};
+  try {
+    const server = { ...step, environment: await environmentOf(step) };
+    const start = await planNextStart(server);
+    report.origin = (await planNextStart({ ...server, only: undefined })).apache?.origin ??
+      "embedded";
+    report.description = start.apache?.description ?? "the embedded server";
+    if (step.act === "try" || step.act === "select") await requireSwitchable(start);
+    if (step.act === "try" || step.act === "check") await check(start, step);
+    if (step.act === "try") report.version = await tryServer(start.apache!, start, signal);
+    if (step.act === "select") {
+      await writeLastStart(start.dataDir, { ...server, isShipped: step.only === "shipped" });
+    }
+    return report;
+  } catch (error) {
+    signal.throwIfAborted();
+    return { ...report, problem: (error as Error).message };
+  }
+}
+
+async function environmentOf(step: StartStep): Promise<StartStep["environment"]> {
+  const data = step.isEnvironmentPartial &&
+    await findServerData(await loadZooCfg(step.confDir, step), step);
+  const last = data ? await readLastStart(data.dataDir) : undefined;
+  const all = { ...last?.environment, ...step.environment };
+  const directories = [all.PATH, last?.environment.PATH].join(":").split(":");
+  return {
+    ...all,
+    JAVA_HOME: all.JAVA_HOME && !isHidden(all.JAVA_HOME, step) ? all.JAVA_HOME : undefined,
+    PATH: directories.filter((path) => path && !isHidden(path, step)).join(":"),
+  };
+}
+
+async function check(start: NextStart, step: StartStep): Promise<void> {
+  for (const path of await checkNextStart(start)) {
+    if (isHidden(path, step) || isHidden(await Deno.realPath(path), step)) {
+      throw new StartError(`The sandbox of its unit hides ${path}`);
+    }
+  }
+  if (start.apache === undefined) {
+    return checkSecurityFiles(resolveEmbeddedZooCfg(start.zooCfg, start.peerId), start.zooCfg.file);
+  }
+  // Unlike the mode, this considers groups and read-only file systems.
+  const script =
+    'for path; do [ ! -e "$path" ] || [ -w "$path" ] || { echo "Cannot write to $path" >&2; exit 1; }; done';
+  const { dataDir, dataLogDir = dataDir } = start;
+  await call(
+    ["sh", "-c", script, "sh", dataDir, `${dataDir}/${APACHE}`, `${dataLogDir}/${APACHE}`],
+    { cwd: "/" },
+  );
+  await tryJava(start.apache, start);
+}
+
+async function requireSwitchable(start: NextStart): Promise<void> {
+  if (start.apache === undefined) {
+    throw new StartError("It is the embedded server, whose data Apache ZooKeeper cannot read");
+  }
+  if (start.apache.origin === "home") {
+    throw new StartError(
+      `ZOOKEEPER_HOME=${start.environment.ZOOKEEPER_HOME} selects its ZooKeeper: remove that variable from the ` +
+        "login profile, and from the unit or its .env file",
+    );
+  }
+  if (await findServerData(start.zooCfg, start) === undefined) {
+    throw new StartError(
+      "This installation has not started it: run the command in the one that has",
+    );
+  }
+}
+
+function isHidden(path: string, { hidden = [] }: StartStep): boolean {
+  return hidden.some((directory) => path.startsWith(`${directory}/`));
+}
