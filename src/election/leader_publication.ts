@@ -5,6 +5,7 @@ import {
   parentPath,
   retryOnConnectionLoss,
   type Stat,
+  statIfAllowed,
   TransactionError,
   type TransactionStep,
   type ZooKeeper,
@@ -40,7 +41,7 @@ export async function publish(
     const nodes = await Promise.all(contents.map(async ({ path, data }) => ({
       path,
       data,
-      stat: await zk.exists(path, { signal }),
+      stat: await statIfAllowed(zk, path, { signal }),
     })));
     const check: TransactionStep = { kind: "check", path: latchPath };
     const steps = nodes.flatMap((node) => replaceSteps(node, zk.credentials.id, acl));
@@ -108,13 +109,14 @@ function nodeContents(
 
 // A node of another session would disappear with that session, so it is replaced.
 function replaceSteps(
-  node: { path: string; data: Uint8Array; stat: Stat | undefined },
+  node: { path: string; data: Uint8Array; stat: Stat | "denied" | undefined },
   sessionId: bigint,
   acl: readonly Acl[],
 ): TransactionStep[] {
   const { path, data, stat } = node;
   const create: TransactionStep = { kind: "create", path, data, mode: "ephemeral", acl };
   if (stat === undefined) return [create];
+  if (stat === "denied") return [{ kind: "delete", path }, create];
   if (stat.ephemeralOwner === sessionId) {
     return [{ kind: "setData", path, data, version: stat.version }];
   }

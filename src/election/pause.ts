@@ -1,4 +1,11 @@
-import { getDataIfExists, isZkError, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
+import {
+  getDataIfExists,
+  isZkError,
+  type NodeData,
+  statIfAllowed,
+  type Watcher,
+  type ZooKeeper,
+} from "zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 
 /** Failovers are paused: the current leader continues, but if it fails, no standby takes over. */
@@ -54,7 +61,7 @@ export async function readPausedLeader(
   path: string,
   options: { watch?: Watcher; signal: AbortSignal },
 ): Promise<{ leader?: string } | undefined> {
-  if (await zk.exists(path, options) === undefined) return undefined;
+  if (await statIfAllowed(zk, path, options) === undefined) return undefined;
   try {
     const { format, leader } = parseObject((await zk.getData(path, options)).data);
     return format === FORMAT ? { leader: textOf(leader) } : {};

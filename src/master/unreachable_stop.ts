@@ -11,6 +11,7 @@ import { RANKS } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import type { ElectionLayout } from "../election/layout.ts";
 import type { Leadership } from "../election/leadership.ts";
+import { statIfAllowed } from "zookeeper";
 
 export interface UnreachableStopOptions {
   /** Whether clients reach this leader at none of its virtual IP addresses. */
@@ -51,7 +52,7 @@ export async function hasSuccessor(
   const { zk } = fence;
   const [queue, pause] = await Promise.all([
     readCandidates(zk, layout, { signal }),
-    zk.exists(layout.pause, { signal }),
+    statIfAllowed(zk, layout.pause, { signal }),
   ]);
   return !pause &&
     queue.some(({ owner, name, isMaster }) =>

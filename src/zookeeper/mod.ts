@@ -21,7 +21,7 @@ export {
   type PreparedLogin,
   schemeAuthentication,
 } from "./client/authentication.ts";
-export { ChangeListener, getDataIfExists } from "./client/change_listener.ts";
+export { ChangeListener, getDataIfExists, statIfAllowed } from "./client/change_listener.ts";
 export { connect, ZooKeeper } from "./client/client.ts";
 export { type CloseOptions, type CloseOutcome, closeSession } from "./client/close_session.ts";
 export type {

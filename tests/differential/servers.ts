@@ -6,6 +6,7 @@ import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import type { ServerPair } from "./comparison.ts";
 import { SUPER_DIGEST } from "./identities.ts";
 import type { TestedServer } from "./server_under_test.ts";
+import { DEBIAN_HOME } from "../support/zookeeper_installation.ts";
 
 const TICK_MS = 200;
 const MAX_TIMEOUT_MS = 60_000;
@@ -20,6 +21,8 @@ export const servers: ServerPair = { reference: startApache, tested: startEmbedd
 async function startApache(): Promise<TestedServer> {
   return await ZooKeeperServer.start({
     kind: "apache",
+    // The embedded server has the behavior of 3.8.0, not that of the shipped version.
+    home: Deno.env.get("ZOOKEEPER_HOME") ?? DEBIAN_HOME,
     tickTimeMs: TICK_MS,
     maxSessionTimeoutMs: MAX_TIMEOUT_MS,
     settings: {

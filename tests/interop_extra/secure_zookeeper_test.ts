@@ -15,7 +15,7 @@ import { TestProcess } from "../support/process.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
-import { findZooKeeper } from "../support/zookeeper_installation.ts";
+import { DEBIAN_HOME, findZooKeeper } from "../support/zookeeper_installation.ts";
 import { QUICK_JVM, type ZooKeeperServerOptions } from "../support/zookeeper_server.ts";
 
 /** Downloaded by tools/test/interop_extra_secure.sh. */
@@ -26,7 +26,7 @@ function release(version: string): ZooKeeperServerOptions {
 
 const SERVERS: Record<string, ZooKeeperServerOptions> = {
   "3.5": release("3.5"),
-  "3.8": { kind: "apache" },
+  "3.8": { kind: "apache", home: DEBIAN_HOME },
   "3.9": release("3.9"),
   embedded: { kind: "embedded" },
 };

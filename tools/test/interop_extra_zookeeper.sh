@@ -8,6 +8,8 @@
 # compiles in one minute), Kazoo with the dependencies of its tests (needs Python 3.9 with venv, and PyPI; 60 MB) and
 # go-zk (needs Go 1.20 and its module proxy). Takes four minutes on two cores.
 set -euo pipefail
+# The embedded server is compared with the version whose behavior it has.
+export ZOOKEEPER_HOME="${ZOOKEEPER_HOME:-/usr/share/zookeeper}"
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
 readonly tools

@@ -4,6 +4,7 @@ import {
   joinPath,
   orGone,
   retryOnConnectionLoss,
+  statIfAllowed,
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
@@ -91,8 +92,8 @@ async function append(
 ): Promise<void> {
   const { audit } = electionLayout(zookeeper.namespace);
   const acl = nodeAcl(zookeeper);
-  if (!await zk.exists(audit, { signal })) {
-    if (!createsCluster && !await zk.exists(zookeeper.namespace, { signal })) return;
+  if (!await statIfAllowed(zk, audit, { signal })) {
+    if (!createsCluster && !await statIfAllowed(zk, zookeeper.namespace, { signal })) return;
     await zk.createPath(audit, { acl, signal });
   }
   const data = encodeJson(record);

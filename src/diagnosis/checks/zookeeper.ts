@@ -5,6 +5,7 @@ import {
   parentPath,
   RefusedError,
   retryOnConnectionLoss,
+  statIfAllowed,
   TransactionError,
   type ZooKeeper,
 } from "zookeeper";
@@ -71,7 +72,7 @@ async function checkNodes(
     Promise.all(parents.map((path) => creationRefusal(zk, path, signal))),
     readStamps(zk, layout, signal),
   ]);
-  const hasLeader = await zk.exists(layout.connectionInfo, { signal }) !== undefined;
+  const hasLeader = await statIfAllowed(zk, layout.connectionInfo, { signal }) !== undefined;
   const clock = clockOf(stamps, { sessionTimeoutMs, hasHeartbeats: hasLeader });
   return { refusals: refusals.filter((refusal) => refusal !== undefined), clock };
 }
@@ -120,9 +121,9 @@ async function readStamps(
   };
   const children = await Promise.all([latch, masters].map(childrenOf));
   const paths = [...children.flat(), connectionInfo, details, pause];
-  const stats = await Promise.all(paths.map((path) => zk.exists(path, { signal })));
+  const stats = await Promise.all(paths.map((path) => statIfAllowed(zk, path, { signal })));
   return stats.flatMap((stat) =>
-    stat === undefined ? [] : [
+    stat === undefined || stat === "denied" ? [] : [
       { zxid: stat.czxid, atMs: Number(stat.ctime) },
       { zxid: stat.mzxid, atMs: Number(stat.mtime) },
     ]

@@ -3,6 +3,7 @@ import {
   joinPath,
   retryOnConnectionLoss,
   type Stat,
+  statIfAllowed,
   type Watcher,
   type ZooKeeper,
 } from "zookeeper";
@@ -64,7 +65,9 @@ export class ElectionReader {
       .all([
         this.#children(latch, refusals, options),
         this.#children(masters, refusals, options),
-        this.#zk.exists(connectionInfo, options),
+        statIfAllowed(this.#zk, connectionInfo, options).then((stat) =>
+          stat === "denied" ? undefined : stat
+        ),
         permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
         readMaintenance(this.#zk, { layout: this.#layout, ...options }),
         readProgramStop(this.#zk, { layout: this.#layout, ...options }),
@@ -110,7 +113,7 @@ export class ElectionReader {
     options: { watch: Watcher; signal: AbortSignal },
   ): Promise<readonly string[]> {
     // exists() also watches for the creation of the node; getChildren() fails without it.
-    if (await this.#zk.exists(path, options) === undefined) return [];
+    if (await statIfAllowed(this.#zk, path, options) === undefined) return [];
     const list = () => this.#zk.getChildren(path, options);
     return (await permitted("list", path, refusals, list))?.children ?? [];
   }
@@ -139,7 +142,7 @@ export class ElectionReader {
     const node = await permitted("read", path, refusals, () => this.#zk.getData(path, { signal }));
     if (node !== undefined) return { data: node.data.slice(0, MAX_DATA), stat: node.stat };
     if (refusals.length === count) return undefined;
-    const stat = await this.#zk.exists(path, { signal });
+    const stat = await permitted("read", path, [], () => this.#zk.exists(path, { signal }));
     return stat && { data: undefined, stat };
   }
 }

@@ -1,4 +1,4 @@
-import { connect, isZkError, joinPath, type ZooKeeper } from "zookeeper";
+import { connect, isZkError, joinPath, statIfAllowed, type ZooKeeper } from "zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";
@@ -38,7 +38,7 @@ export async function checkQuorum(
     await using zk = await open(LONG_SESSION_MS);
     return {
       serverTickMs: tickTimeOf(shortestMs, timeoutOf(zk)),
-      isChrootMissing: chroot !== "" && await zk.exists(chroot, { signal }) === undefined,
+      isChrootMissing: chroot !== "" && await statIfAllowed(zk, chroot, { signal }) === undefined,
       foreign: await findForeign(zk, chroot + zookeeper.namespace, signal),
     };
   }, { act: `Connecting to ZooKeeper at ${addresses}`, timeoutMs: LIMIT_MS, ...options });

@@ -5,7 +5,7 @@
  * @module
  */
 import * as v from "valibot";
-import { isZkError, type Watcher, type ZooKeeper } from "zookeeper";
+import { isZkError, statIfAllowed, type Watcher, type ZooKeeper } from "zookeeper";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { Count, Flag, orAbsent, tryParse, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
@@ -106,7 +106,7 @@ export async function readProgramStop(
   },
 ): Promise<ProgramStop | undefined> {
   try {
-    if (await zk.exists(path, { watch, signal }) === undefined) return undefined;
+    if (await statIfAllowed(zk, path, { watch, signal }) === undefined) return undefined;
     const { since, by, reason } = decodePause(await zk.getData(path, { signal }));
     return { since: shortText(since), by: shortText(by), reason: reason && shortText(reason, 300) };
   } catch (error) {

@@ -1,4 +1,4 @@
-import type { Acl, ZooKeeper } from "zookeeper";
+import { type Acl, statIfAllowed, type ZooKeeper } from "zookeeper";
 import type { NodeStatus } from "../../api/status.ts";
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";
@@ -251,7 +251,8 @@ export class AutomaticMoves {
     return await abandonAfter(
       async (signal) =>
         await untilHeartbeat(zk, target, { parent: layout.masters, signal }) &&
-        !await zk.exists(layout.pause, { signal }) && decisiveDefect(fitness.defects) !== undefined,
+        !await statIfAllowed(zk, layout.pause, { signal }) &&
+        decisiveDefect(fitness.defects) !== undefined,
       { act: `Waiting for a heartbeat of ${target}`, timeoutMs: REQUEST_LIMIT_MS, signal: ended },
     );
   }
@@ -282,7 +283,7 @@ export class AutomaticMoves {
     const { layout } = this.#options;
     const [queue, pause, { record, isFailbackHeld }] = await Promise.all([
       readCandidates(zk, layout, { signal }),
-      zk.exists(layout.pause, { signal }),
+      statIfAllowed(zk, layout.pause, { signal }),
       readMoves(zk, { layout, signal }),
     ]);
     const now = monotonicNow();

@@ -219,3 +219,18 @@ Deno.test("a pause during a failover either reports the new leader or prevents i
     await (await leading).release();
   }
 });
+
+Deno.test("an unreadable pause holds a candidate until it is deleted, and an unreadable leader is replaced", async () => {
+  await using election = await TestElection.start();
+  const acl = [{ permissions: 31, id: { scheme: "digest", id: "other:secret" } }];
+  for (const path of [layout.pause, layout.connectionInfo]) {
+    await election.observer.createPath(parentPath(path));
+    await election.observer.create(path, new Uint8Array(), { acl });
+  }
+  await using candidate = await election.candidate("one");
+  const waiting = candidate.campaign();
+  await held(candidate);
+  await election.observer.delete(layout.pause);
+  await (await waiting).publish(ADDRESS, { signal });
+  assert.ok((await election.observer.exists(layout.connectionInfo))?.ephemeralOwner);
+});

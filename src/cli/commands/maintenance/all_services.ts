@@ -1,4 +1,4 @@
-import { isZkError, resolveHost, type ZooKeeper } from "zookeeper";
+import { isZkError, resolveHost, statIfAllowed, type ZooKeeper } from "zookeeper";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";
@@ -125,7 +125,7 @@ async function findObstacle(
   if (others.length === 0) return "no other master takes part in the election";
   if (leader === undefined) return "it has no leader";
   if (!isLeading) return undefined;
-  if (await zk.exists(layout.pause, { signal })) return "failovers are paused";
+  if (await statIfAllowed(zk, layout.pause, { signal })) return "failovers are paused";
   const to = bestOf(others)!.participant;
   const check = await checkSwitchover(zk, configuration, { to, timeoutMs, signal });
   if (check.kind === "refused") return switchoverText(check, timeoutMs);
