@@ -10,7 +10,7 @@ import { requirePrograms } from "../support/programs.ts";
 requirePrograms(["nginx", "curl", "java"]);
 
 const PROJECT = new URL("../..", import.meta.url).pathname;
-const STAGE = "/home/masterd-0.3.0";
+const STAGE = "/home/masterd-0.4.0";
 const POLL = { intervalMs: 500 };
 
 /** The shell blocks of the tutorial, in their order. */
@@ -25,7 +25,7 @@ async function provideTarball(host: Host): Promise<void> {
   await rename(host.path(`${STAGE}/conf`), host.path(`${STAGE}/conf.example`));
   await cp(`${PROJECT}conf`, host.path(`${STAGE}/conf.example`), { recursive: true });
   await cp(`${PROJECT}examples`, host.path(`${STAGE}/examples`), { recursive: true });
-  const { code, errors } = await host.run("tar -czf masterd-0.3.0.tar.gz masterd-0.3.0");
+  const { code, errors } = await host.run("tar -czf masterd-0.4.0.tar.gz masterd-0.4.0");
   assert.equal(code, 0, errors);
 }
 

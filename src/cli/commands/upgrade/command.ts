@@ -31,7 +31,7 @@ export const UPGRADE: Declaration = {
   },
   examples: [
     ["upgrade /tmp/masterd", "Upgrade a running cluster"],
-    ["upgrade --no-restart masterd-0.3.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
+    ["upgrade --no-restart masterd-0.4.0-linux-x86_64.tar.gz", "Upgrade a stopped cluster"],
   ],
   permissions: HOST_ACCESS,
   load: async () => (await import("./upgrade.ts")).upgrade,
