@@ -115,7 +115,9 @@ for (const scheme of ["remote", "file"]) {
     };
     const inBackground = async (options: string, act: (pid: string) => Promise<unknown>) => {
       await job.touch("block");
-      const pid = await cluster.run(`/opt/masterd job upgrade ${options} &>/tmp/out & echo $!`);
+      const pid = await cluster.run(
+        `{ /opt/masterd job upgrade ${options} &>/tmp/out & echo $!; }`,
+      );
       await job.blocked();
       await act(pid.trim());
       await job.remove("blocked");

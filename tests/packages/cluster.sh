@@ -23,6 +23,7 @@ main() {
   [[ " $* " != *" "@(single_binary|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
+  [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||
     WITHOUT_JARS="${WITHOUT_JARS:-$(tests/packages/random_faults/earlier_release.sh 51bb9925)}"

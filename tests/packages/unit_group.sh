@@ -54,7 +54,7 @@ on_leader() { on "${leader}" "$@"; }
 
 reinstall_nginx() {
   local n
-  (cd -- "${hosts_dir}/disk" && apt-get -qq download nginx nginx-common 2>/dev/null)
+  cp .cache/nginx/*.deb "${hosts_dir}/disk"
   for n in "${leader}" $((leader % 3 + 1)); do on "${n}" 'dpkg -i /disk/nginx*.deb >/dev/null'; done
 }
 

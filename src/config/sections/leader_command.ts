@@ -32,7 +32,7 @@ export const KEYS = {
   }),
   jobmanagerUnits: defineKey("masterd.jobmanager.units", parseUnitNames, {
     description:
-      "systemd services and mounts that run only on the leader, instead of a command. They start in this order, and stop in reverse.",
+      "The systemd services and mounts that run only on the leader, instead of a command. They start in this order, and stop in reverse.",
     show: (units) => units.join(" "),
   }),
   jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {

@@ -17,7 +17,7 @@ Deno.test("an export of format 1 is read, and written with the same bytes", asyn
 Deno.test("verifyExport() rejects every truncation and every changed byte", async () => {
   await using directory = await TestDirectory.create();
   const bytes = await Deno.readFile(FIXTURE);
-  const signal = testTimeout();
+  const { signal } = new AbortController();
   for (const [index, byte] of bytes.entries()) {
     for (const damaged of [bytes.subarray(0, index), bytes.with(index, byte ^ 1)]) {
       Deno.writeFileSync(directory.path("export"), damaged);

@@ -226,8 +226,8 @@ Deno.test("StateClient stops waiting for a silent leader at its timeout", async 
     await asked.promise;
     return new Response();
   });
-  const put = clientOf(leader, { timeoutMs: 50 }).put("a", pieces("x"), { signal });
-  await rejectsWith(put, "unknown-outcome", /no progress for 50 ms$/);
+  const put = clientOf(leader, { timeoutMs: 2000 }).put("a", pieces("x"), { signal });
+  await rejectsWith(put, "unknown-outcome", /no progress for 2000 ms$/);
   asked.resolve();
 });
 

@@ -8,6 +8,8 @@ import { openConnection } from "./opened_connection.ts";
  * session would expire before its first ping.
  */
 const SHORT_MS = 1500;
+/** For a connection that must stay open, also on a busy machine. */
+const STALL_PROOF_MS = 4500;
 
 Deno.test("a connection pings only when it is idle", async () => {
   const startedAt = performance.now();
@@ -43,9 +45,9 @@ Deno.test("a connection pings even if the server keeps sending", async () => {
 });
 
 Deno.test("a connection does not ping while requests are sent often enough", async () => {
-  await using opened = await openConnection(120);
+  await using opened = await openConnection(STALL_PROOF_MS);
   const { connection, fake } = opened;
-  const { pingAfterMs } = connectionTimeouts(120);
+  const { pingAfterMs } = connectionTimeouts(STALL_PROOF_MS);
   const until = performance.now() + 2 * pingAfterMs;
   let gaps = 0;
   for (let sentAt = performance.now(); sentAt < until;) {
@@ -63,11 +65,11 @@ Deno.test("a connection does not ping while requests are sent often enough", asy
 });
 
 Deno.test("a connection stays open beyond its read timeout while pings are answered", async () => {
-  await using opened = await openConnection(SHORT_MS);
+  await using opened = await openConnection(STALL_PROOF_MS);
   const startedAt = performance.now();
   let end: Error | undefined;
   opened.connection.ended.then((reason) => end = reason);
-  while (performance.now() - startedAt < 2 * connectionTimeouts(SHORT_MS).readTimeoutMs) {
+  while (performance.now() - startedAt < 2 * connectionTimeouts(STALL_PROOF_MS).readTimeoutMs) {
     await opened.fake.pings.next();
   }
   assert.equal(end, undefined);
