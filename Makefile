@@ -32,6 +32,7 @@ interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server a
 	@tools/test/interop.sh
 
 interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers, Ansible and more clients; needs root, Maven, a JDK, Go, Node and Python
+	@tools/zookeeper.sh ensure
 	@tools/test/interop_extra_hdfs.sh
 	@tools/test/interop_extra_s3.sh
 	@tools/test/interop_extra_zookeeper.sh

@@ -30,7 +30,7 @@ async function refusesUnfitHosts(network: Network): Promise<void> {
   );
   assert.equal(code, 1, errors);
   assert.match(errors, /^host1: error: host2 cannot connect to TCP port 3888;/m);
-  assert.match(errors, /^host3: error: .* older than 3\.5; .* >>\/home\/\.bash_profile/m);
+  assert.match(errors, /^host3: error: .* older than 3\.5; unset ZOOKEEPER_HOME/m);
   await rule("delete");
   await old.run("sed -i '$d' .bash_profile && find .bash_profile -empty -delete");
 }

@@ -18,6 +18,7 @@ import {
 } from "../../zookeeper_daemon/apache_choice.ts";
 import { writeLastStart } from "../../zookeeper_daemon/last_start.ts";
 import { writeJars } from "../bundled_files.ts";
+import { withoutFlinkClasses } from "./flink_classes.ts";
 
 /** A server of Apache ZooKeeper whose data directory and configuration file are prepared. */
 export interface ApacheServer {
@@ -62,13 +63,13 @@ export async function apacheStart(
   const environment = { PATH: Deno.env.get("PATH"), ...place.environment };
   try {
     const copy = await chooseApache({ ...place, dataDir });
+    const java = await javaCommand(copy, {
+      environment,
+      options: [APACHE_CONF_OPTION + place.confDir, ...javaOptions],
+    });
     const command = [
       ...higherPriority(),
-      ...await javaCommand(copy, {
-        environment,
-        options: [APACHE_CONF_OPTION + place.confDir, ...javaOptions],
-      }),
-      ...serverArguments(copy, configFile),
+      ...await serverCommand(copy, { ...place, java, configFile }),
     ];
     await writeLastStart(dataDir, { isShipped: copy.origin === "shipped", environment });
     return {
@@ -105,8 +106,11 @@ export async function javaCommand(
   ];
 }
 
-/** What follows `javaCommand()`. Jars that are only in the binary go beside the data, where even a unit may write. */
-export function serverArguments(copy: ApacheCopy, configFile: string): string[] {
+/** Completes `javaCommand()`. Jars that are only in the binary go beside the data, where even a unit may write. */
+export async function serverCommand(
+  copy: ApacheCopy,
+  { java, configFile, homeDir }: { java: readonly string[]; configFile: string; homeDir: string },
+): Promise<string[]> {
   const classPath = copy.shipped && !copy.shipped.directory
     ? writeJars(join(dirname(configFile), "masterd-jars"))
     : copy.classPath;
@@ -115,8 +119,14 @@ export function serverArguments(copy: ApacheCopy, configFile: string): string[] 
     throw new StartError(`Java cannot load ${unusable}, because that path contains a colon`);
   }
   return copy.isShaded
-    ? [...SHADED_OPTIONS, "-cp", classPath.join(":"), SHADED_MAIN_CLASS, configFile]
-    : ["-cp", classPath.join(":"), APACHE_MAIN_CLASS, configFile];
+    ? [...java, ...SHADED_OPTIONS, "-cp", classPath.join(":"), SHADED_MAIN_CLASS, configFile]
+    : [
+      ...await withoutFlinkClasses(java, { configFile, homeDir }),
+      "-cp",
+      classPath.join(":"),
+      APACHE_MAIN_CLASS,
+      configFile,
+    ];
 }
 
 /**

@@ -18,8 +18,9 @@ import {
 } from "./settings.ts";
 
 export const APACHE_MAIN_CLASS = "org.apache.zookeeper.server.quorum.QuorumPeerMain";
+export const SHADED_PACKAGE = "org.apache.flink.shaded.zookeeper3.";
 /** The same class in the copy of ZooKeeper that Flink contains. */
-export const SHADED_MAIN_CLASS = `org.apache.flink.shaded.zookeeper3.${APACHE_MAIN_CLASS}`;
+export const SHADED_MAIN_CLASS = SHADED_PACKAGE + APACHE_MAIN_CLASS;
 /** Shows in the process table to which configuration a server belongs. */
 export const APACHE_CONF_OPTION = "-Dmasterd.configDir=";
 

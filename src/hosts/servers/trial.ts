@@ -11,7 +11,7 @@ import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { stateOf } from "../../diagnosis/ensemble/server_state.ts";
 import type { ApacheCopy } from "../../zookeeper_daemon/apache_choice.ts";
 import type { NextStart } from "../../zookeeper_daemon/next_start.ts";
-import { javaCommand, serverArguments } from "../daemons/apache_zookeeper.ts";
+import { javaCommand, serverCommand } from "../daemons/apache_zookeeper.ts";
 import { sha256Of } from "../deploy/manifest.ts";
 import { call } from "../units/systemd.ts";
 
@@ -53,8 +53,11 @@ export async function tryServer(
     args: [
       "--kill-after=5",
       `${TRIAL_TIMEOUT_MS / 1000}`,
-      ...await sharingJava(apache, start),
-      ...serverArguments(apache, configFile),
+      ...await serverCommand(apache, {
+        ...start,
+        java: await sharingJava(apache, start),
+        configFile,
+      }),
     ],
     cwd: start.homeDir,
     stdin: "null",

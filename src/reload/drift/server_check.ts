@@ -15,8 +15,10 @@ import {
   planNextStart,
   usedServerIds,
 } from "../../zookeeper_daemon/next_start.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
 
 const VALID_MS = 10_000;
+const PATIENCE_MS = 100;
 
 export class ServerCheck {
   readonly #source: ConfigurationSource;
@@ -29,10 +31,19 @@ export class ServerCheck {
     this.#source = source;
   }
 
+  /** Returns the last result if the test is slow, because the disk of a server may hang while the master's works. */
   async run({ highAvailability, zookeeper }: Configuration): Promise<string[]> {
     if (highAvailability.mode.kind !== "zookeeper" || monotonicNow() < this.#dueAt) {
       return this.#problems;
     }
+    this.#dueAt = Infinity;
+    return await abandonAfter(() => this.#test(zookeeper), {
+      act: "Testing",
+      timeoutMs: PATIENCE_MS,
+    }).catch(() => this.#problems);
+  }
+
+  async #test(zookeeper: Configuration["zookeeper"]): Promise<string[]> {
     this.#servers = await this.#findServers(zookeeper).catch(() => this.#servers);
     const own = this.#source.environment;
     const problems: string[] = [];

@@ -39,7 +39,7 @@ Deno.test("check-config --online and the master's log report a missing chroot", 
   assert.equal(code, 78);
   assert.match(
     text,
-    /flink-conf\.yaml:2: .*\/apps\/one does not exist.* create \/apps, create \/apps\/one\)/,
+    /flink-conf\.yaml:2: .*\/apps\/one does not exist.*masterd znode create \/\)/,
   );
 
   // The suggested fix works, even for a master that is already waiting.
