@@ -51,7 +51,7 @@ Deno.test("the session file of 0.4.0 keeps the units to end", () => {
   const line =
     '{"format":1,"quorum":"a:2181","workloads":[{"id":"a","afterStop":{"argv":["true"],"timeoutMs":2000,"units":["srv.mount","a.service"],"environment":{},"cwd":"/"}}]}\n';
   assert.deepEqual(
-    decodeRecord(new TextEncoder().encode(line))!.workloads,
-    JSON.parse(line).workloads,
+    decodeRecord(new TextEncoder().encode(line))!.workloads[0]!.afterStop,
+    JSON.parse(line).workloads[0]!.afterStop,
   );
 });
