@@ -113,3 +113,25 @@ Deno.test(`one host serves after each pair${whyNot}`, { ignore: !rights }, async
     await test.step({ ...CONCURRENT, name, fn: () => runPair(trouble, event) });
   });
 });
+
+Deno.test(
+  `a leader without a link stays until it can unmount${whyNot}`,
+  { ignore: !rights },
+  async () => {
+    await using site = await Site.start();
+    site.flag(site.first, "busy");
+    await site.setLink(site.first, "down");
+    await until(
+      () => site.logs,
+      (text) => text.includes("keeping leadership to prevent a second mount"),
+    );
+    await until(
+      async () => (await site.run("status 2>&1")).lines.join("\n"),
+      (text) => /critical: .*keeps leadership until its after-stop hook succeeds/.test(text),
+    );
+    assert.deepEqual(site.mounts, [site.first.name]);
+    site.unflag(site.first, "busy");
+    await until(() => site.server(), (name) => name === site.second.name);
+    assert.deepEqual([...site.overlaps], []);
+  },
+);

@@ -90,6 +90,10 @@ export class Site implements AsyncDisposable {
     Deno.writeTextFileSync(host.path(`${HOME}/${name}`), "");
   }
 
+  unflag(host: Host, name: typeof FLAGS[number]): void {
+    rmSync(host.path(`${HOME}/${name}`), { force: true });
+  }
+
   /** Plugs or pulls the cable to the clients. */
   setLink({ name }: Host, state: "up" | "down"): Promise<void> {
     return this.#witness.root("ip", "link", "set", name, state);
@@ -110,7 +114,7 @@ export class Site implements AsyncDisposable {
 
   async repair(): Promise<void> {
     for (const host of this.masters) {
-      for (const name of FLAGS) rmSync(host.path(`${HOME}/${name}`), { force: true });
+      for (const name of FLAGS) this.unflag(host, name);
       await this.setLink(host, "up");
     }
   }
