@@ -417,7 +417,9 @@ export class LeaderCommand implements AsyncDisposable {
   async #mayKeep(
     { isMoveCancelled, signal }: { isMoveCancelled: boolean; signal: AbortSignal },
   ): Promise<boolean> {
-    if (!this.#isLeading && !this.#isBetweenTerms || this.#hasFailedChecks) return false;
+    // The empty cgroups of units prove their end, unless a hook has more to stop.
+    const mayHang = this.#hasFailedChecks && this.settings.afterStop?.argv !== NO_HOOK;
+    if (!this.#isLeading && !this.#isBetweenTerms || mayHang) return false;
     if (isMoveCancelled) return true;
     const passes = this.settings.ready !== undefined &&
       await this.checkHealth(signal).then(() => true, () => false);

@@ -5,7 +5,14 @@ import { describeError } from "../../base/log/logger.ts";
 import { listed } from "../../base/text/phrases.ts";
 import type { Remains } from "../workload/workload.ts";
 import { removeGate } from "./gate.ts";
-import { isDetached, isMount, isPresent, killService, mountPointOf } from "./presence.ts";
+import {
+  cgroupRoot,
+  isDetached,
+  isMount,
+  isPresent,
+  killService,
+  mountPointOf,
+} from "./presence.ts";
 import { showUnits, STOP, systemctl } from "./systemctl.ts";
 
 const POLL_MS = 10;
@@ -24,6 +31,7 @@ export async function cleanUpUnits(
   signal: AbortSignal,
 ): Promise<Remains | undefined> {
   try {
+    if (cgroupRoot() === undefined) throw new Error("this process has no access to their cgroups");
     const left = await endServices(units, signal);
     if (left.length > 0) {
       return { kind: "processes-left", reason: `processes of ${listed(left)} survive SIGKILL` };

@@ -226,7 +226,7 @@ export class UnitGroup {
     ) => isInTime || await command.stop());
   }
 
-  /** Returns false if a service was not stopped in time. The cleanup judges all other failures. */
+  /** Returns false if a service was not stopped, or the time is over. The cleanup judges a failed unmount. */
   async #stopFrom(index: number, ms: number): Promise<boolean> {
     const { units, logger } = this.#options;
     using limit = new TimeLimit({ ms, signal: this.#guarded?.ended });
@@ -238,7 +238,7 @@ export class UnitGroup {
         killService(unit);
       } catch (error) {
         logger.warn("cannot stop a unit", { unit, error: error as Error });
-        if (limit.signal.aborted) return false;
+        if (limit.signal.aborted || !isMount(unit)) return false;
       }
     }
     return true;

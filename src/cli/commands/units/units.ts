@@ -63,7 +63,12 @@ async function installHere(options: readonly string[], caller: CommandContext): 
     if (options.includes("--user")) {
       throw new UsageError("masterd.jobmanager.units needs system units; omit --user");
     }
-    const hosts = masters.map(() => localHost(settings.host));
+    if (masters.length > 1) {
+      context.printError(
+        `[WARN] The masters of ${settings.host} cannot share its units: start only one.`,
+      );
+    }
+    const hosts = [localHost(settings.host)];
     const code = await runOperation(
       context,
       configuration,

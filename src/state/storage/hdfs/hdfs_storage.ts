@@ -47,7 +47,10 @@ async function openIdentity(
   const { user, passwordFile, kerberos: login } = options.hdfs;
   if (passwordFile !== undefined) return await PasswordIdentity.open(bases, { user, passwordFile });
   if (login !== undefined) return new KerberosIdentity(bases, { ...options, login, user });
-  return new Identity({ ...options.hdfs, user: user ?? await localUser() ?? await currentUser() });
+  if (options.hdfs.delegationTokenFile !== undefined) return new Identity(options.hdfs);
+  // A user from a directory service is not in /etc/passwd, and `masterd state` may not start `id`.
+  const own = user ?? await localUser() ?? await currentUser().catch(() => Deno.env.get("USER"));
+  return new Identity({ user: own });
 }
 
 /**
