@@ -13,6 +13,7 @@ import { daemonName, ensembleProblems } from "../rolling_restart.ts";
 import type { HostFailure } from "../ssh.ts";
 import type { OldMasters } from "./old_masters.ts";
 import type { StartReport } from "./start_steps.ts";
+import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 
 /** What differs between masterd's own clusters and Flink. */
 export interface SwitchedCluster {
@@ -91,7 +92,9 @@ async function requireSafeStop(server: ServerDaemon, options: SwitchOptions): Pr
     throw refusal(`${listed(problems)}. Run masterd start-zookeeper-quorum first`);
   }
   if (ensemble.servers.get(server.id)?.mayBeNeeded && !options.isForced) {
-    throw refusal("ZooKeeper may have no quorum without it. To accept that, use --force");
+    throw refusal(
+      `ZooKeeper may have no quorum without it. --force accepts an outage, which risks ${FORCE_RISKS}`,
+    );
   }
 }
 

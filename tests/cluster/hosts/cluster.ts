@@ -50,9 +50,11 @@ export class InitCluster {
     await install(hosts[0]!, HOME, { conf: {} });
     const { program = BUILT_PROGRAM[0]! } = options;
     await cp(program, hosts[0]!.path(`${HOME}/masterd`));
-    const runtime = `${dirname(program)}/bin/lib/runtime`;
-    if (existsSync(runtime)) {
-      await cp(runtime, hosts[0]!.path(`${HOME}/bin/lib/runtime`), { recursive: true });
+    for (const part of ["bin/lib/runtime", "bin/lib/zookeeper"]) {
+      const source = `${dirname(program)}/${part}`;
+      if (existsSync(source)) {
+        await cp(source, hosts[0]!.path(`${HOME}/${part}`), { recursive: true });
+      }
     }
     const { command = ["perl", RECORDER, cluster.#log.path, "beat=20"], initOptions = [] } =
       options;
