@@ -337,7 +337,8 @@ Deno.test({
     }
 
     await test.step("the guard of a killed daemon removes them, and a frozen one of a standby is replaced", async () => {
-      signalProcess(standby.guard()!, "SIGSTOP");
+      // After its freeze, the standby may start a guard only at its next check.
+      signalProcess(await until(standby.guard, (pid) => pid !== undefined), "SIGSTOP");
       signalProcess(leader.daemon(), "SIGKILL");
       await assertMove(leader.host, standby.host);
       assert.doesNotMatch(standby.process.text, /cannot hold/);
