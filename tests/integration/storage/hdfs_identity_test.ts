@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { userInfo } from "node:os";
+import { load } from "../../support/conf_dir.ts";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import { failureOf, openDirectory, pieces, signal, whole } from "../../support/hdfs_directory.ts";
 
@@ -108,7 +109,10 @@ Deno.test("an error names the file of a token that the server rejects", async ()
 
 Deno.test("by default, each request names the user who runs masterd", async () => {
   await using cluster = WebHdfsCluster.start();
-  await using storage = await openDirectory(cluster, { user: undefined });
+  const { hdfs } = (await load(
+    "high-availability: zookeeper\nhigh-availability.zookeeper.quorum: a:1\nhigh-availability.storageDir: webhdfs://a:1/flink\n",
+  )).configuration.storage;
+  await using storage = await openDirectory(cluster, { ...hdfs, nameNodes: cluster.addresses });
   await storage.write(NAME, pieces(5), { signal });
   assert.deepEqual(
     new Set(cluster.calls.map(({ parameters }) => parameters["user.name"])),

@@ -46,10 +46,10 @@ async function openIdentity(
 ): Promise<Identity> {
   const { user, passwordFile, kerberos: login } = options.hdfs;
   if (passwordFile !== undefined) return await PasswordIdentity.open(bases, { user, passwordFile });
-  if (login !== undefined) return new KerberosIdentity(bases, { ...options, login, user });
   if (options.hdfs.delegationTokenFile !== undefined) return new Identity(options.hdfs);
   // A user from a directory service is not in /etc/passwd, and `masterd state` may not start `id`.
   const own = user ?? await localUser() ?? await currentUser().catch(() => Deno.env.get("USER"));
+  if (login !== undefined) return new KerberosIdentity(bases, { ...options, login, user: own });
   return new Identity({ user: own });
 }
 
