@@ -1,5 +1,6 @@
 import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { stopNeedsOf } from "../config/stop_needs.ts";
+import { NO_HOOK } from "../supervisor/command_options.ts";
 import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import type { SessionRecorder } from "../supervisor/release/session_recorder.ts";
@@ -30,7 +31,9 @@ export async function openWatchdog(
     // The same after a restart, so that an attempt of a dead daemon is found and killed.
     id: watchdog.path.replace("/dev/", ""),
     // A test must not stop units that somebody else has started.
-    afterStop: hook && { ...hook, units: undefined, environment, cwd: Deno.cwd() },
+    afterStop: hook && hook.argv !== NO_HOOK
+      ? { ...hook, units: undefined, environment, cwd: Deno.cwd() }
+      : undefined,
   };
   return await Watchdog.open({
     ...watchdog,

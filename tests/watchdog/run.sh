@@ -113,7 +113,7 @@ test_program_units() {
 cd /opt/masterd
 rm -r /etc/systemd/system/masterd-jobmanager@*
 sed -i -E '/jobmanager.(command|after-stop):/d' conf/flink-conf.yaml
-echo 'masterd.jobmanager.units: mnt.mount shop' >>conf/flink-conf.yaml
+printf 'masterd.jobmanager.%s\n' 'units: mnt.mount shop' 'stop-timeout: 90 s' >>conf/flink-conf.yaml
 echo 'tmpfs /mnt tmpfs noauto' >>/etc/fstab
 printf '[Service]\nWorkingDirectory=/mnt\nExecStart=sleep infinity\nExecStop=touch /stopped\n' >/etc/systemd/system/shop.service
 systemctl daemon-reload
@@ -124,7 +124,7 @@ END
   await test -s "${work}/started" -a -s "${work}/reset"
   grep -a 'reboot: Restarting system' "${work}/console"
   boot
-  in_guest 'test -e /stopped && ! mountpoint -q /mnt && ! grep ERROR /opt/masterd/log/*.log'
+  in_guest 'test -e /stopped && ! mountpoint -q /mnt && ! grep -E "ERROR|cannot stop" /opt/masterd/log/*.log'
   echo "ok: a reboot of the leader stops its units gracefully"
 
   lead_in_guest

@@ -229,7 +229,11 @@ export class UnitGroup {
   /** Returns false if a service was not stopped, or the time is over. The cleanup judges a failed unmount. */
   async #stopFrom(index: number, ms: number): Promise<boolean> {
     const { units, logger } = this.#options;
-    using limit = new TimeLimit({ ms, signal: this.#guarded?.ended });
+    using limit = new TimeLimit({
+      ms,
+      reason: new Error(`the stop took longer than ${ms} ms`),
+      signal: this.#guarded?.ended,
+    });
     for (const unit of units.slice(index).toReversed()) {
       try {
         await systemctl([...STOP, "--", unit], limit.signal);
