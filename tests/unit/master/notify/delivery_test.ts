@@ -1,29 +1,13 @@
 import assert from "node:assert/strict";
 import { SILENT_LOGGER } from "../../../../src/base/log/logger.ts";
 import { runTogether } from "../../../../src/base/async/run_together.ts";
-import { createEvent, type NotifyEvent, testEvent } from "../../../../src/master/notify/event.ts";
-import { runNotifyCommand } from "../../../../src/master/notify/notify_command.ts";
+import type { NotifyEvent } from "../../../../src/master/notify/event.ts";
 import { MAX_WAITING, Outbox } from "../../../../src/master/notify/outbox.ts";
 import { decodeRecord, encodeRecord } from "../../../../src/master/notify/shared_record.ts";
+import { EVENT, run, temporaryDirectory, TEXT } from "../../../support/notify_script.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { EXAMPLE, runWith } from "../../../support/command_line.ts";
-
-const SOURCE = { clusterId: "/c", reportedBy: "a:8081" };
-const AWKWARD = '$(echo x) `echo y` "<!channel>" %s é\nBcc: x';
-const EVENT = createEvent({ ...testEvent(SOURCE), summary: AWKWARD, message: AWKWARD });
-const TEXT = AWKWARD.replace("\n", "?");
-const EXAMPLES = `${import.meta.dirname}/../../../../examples/notify`;
-
-async function temporaryDirectory() {
-  const path = await Deno.makeTempDir();
-  const read = (name: string) => Deno.readTextFile(`${path}/${name}`);
-  return { path, read, [Symbol.asyncDispose]: () => Deno.remove(path, { recursive: true }) };
-}
-
-function run(script: string, { timeoutMs = 60_000, signal = testTimeout() } = {}) {
-  return runNotifyCommand({ argv: ["sh", "-c", script], timeoutMs }, EVENT, signal);
-}
 
 Deno.test("the command gets the event as JSON and in variables, each text on one line", async () => {
   await using directory = await temporaryDirectory();
@@ -54,22 +38,6 @@ Deno.test("a hanging command is killed with its children, also those in another 
     const stat = () => Deno.readTextFile(`/proc/${pid}/stat`).catch(() => ") Z");
     await until(stat, (text) => text.includes(") Z"));
   }
-});
-
-Deno.test("the examples keep text from events as text", async () => {
-  await using directory = await temporaryDirectory();
-  const { path } = directory;
-  for (const name of ["sendmail", "curl"]) {
-    await Deno.writeTextFile(`${path}/${name}`, `#!/bin/sh\ncat >"$0.in"\n`, { mode: 0o755 });
-  }
-  assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/mail.sh ops@example.org`), undefined);
-  const [header, body] = (await directory.read("sendmail.in")).split("\n\n");
-  assert.match(header!, /^To: ops@example.org\nSubject: \[info\] \/c: [ -~]+\nMessage-ID/);
-  const bytes = Uint8Array.from(atob(body!), (character) => character.charCodeAt(0));
-  assert.ok(new TextDecoder().decode(bytes).startsWith(`${TEXT}\n`));
-  assert.equal(await run(`PATH=${path}:$PATH ${EXAMPLES}/webhook.sh url`), undefined);
-  const { text } = JSON.parse(await directory.read("curl.in"));
-  assert.equal(text, `[info] /c: ${TEXT.replace("<", "&lt;").replace(">", "&gt;")}`);
 });
 
 Deno.test("masterd notify --test follows the exit code of the command", async () => {
