@@ -112,6 +112,7 @@ package() {
   local n data=/var/lib/masterd/state/zookeeper-1/version-2
   set_up 21 22 23
   program=masterd
+  on_all "printf '[Service]\\nReadWritePaths=/observed\\n' | install -D -m 644 /dev/stdin /etc/systemd/system/masterd-.service.d/observed.conf"
   for n in 1 2 3; do cat "${packages}/masterd_"*"_$(dpkg --print-architecture).deb" | on "${n}" 'cat >m.deb && dpkg --install m.deb'; done
   masterd "${init} --no-workers --command /opt/app/bin/master --ready 7000 && masterd deploy-cluster && masterd install-units"
   all_run "${shipped}"
