@@ -209,9 +209,12 @@ export class Cluster implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#watch[Symbol.asyncDispose]();
     await Promise.all(this.masters.map((master) => master.setLinks("pass")));
-    await Promise.all(this.masters.map((master) => master[Symbol.asyncDispose]()));
-    // A failed run may leave commands without a daemon.
-    for (const { pid } of this.#running()) signalProcess(pid, "SIGKILL");
+    // A failed run may leave commands without a daemon. Their guards keep its output open.
+    const killCommands = () => this.#running().forEach(({ pid }) => signalProcess(pid, "SIGKILL"));
+    const timer = setInterval(killCommands, 5000);
+    await Promise.all(this.masters.map((master) => master[Symbol.asyncDispose]()))
+      .finally(() => clearInterval(timer));
+    killCommands();
     const links = this.masters.flatMap((master) => master.links);
     await Promise.all(links.map((link) => link[Symbol.asyncDispose]()));
     await this.quorum[Symbol.asyncDispose]();

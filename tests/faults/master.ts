@@ -127,6 +127,6 @@ async function end(process: TestProcess): Promise<void> {
   process.signal("SIGKILL");
   await process.ends().catch(async () => {
     for (const pid of family) signalProcess(pid, "SIGKILL");
-    await process.ended;
+    await process.ends();
   });
 }

@@ -142,16 +142,16 @@ export class TestProcess implements AsyncDisposable {
     this.signal("SIGTERM");
     const timer = setTimeout(() => this.signal("SIGKILL"), TEST_TIMEOUT_MS);
     try {
-      return await this.#ended;
+      return await this.ends({ limitMs: 2 * TEST_TIMEOUT_MS });
     } finally {
       clearTimeout(timer);
     }
   }
 
-  /** Kills the process with SIGKILL. */
+  /** Kills the process with SIGKILL. Rejects if a surviving child keeps its output open. */
   async kill(): Promise<Deno.CommandStatus> {
     this.signal("SIGKILL");
-    return await this.#ended;
+    return await this.ends();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
