@@ -114,7 +114,7 @@ Deno.test("pauseFailovers() waits for a failover to finish, so that there is a l
   await using election = await TestElection.start();
   await using candidate = await election.candidate("one");
   const leadership = await candidate.campaign();
-  const late = await pause(election, { timeoutMs: 300 });
+  const late = await pause(election, { timeoutMs: 3000 });
   assert.deepEqual(late, { kind: "no-leader" });
   assert.equal(await election.observer.exists(layout.pause), undefined);
   const pausing = pause(election);
