@@ -7,6 +7,7 @@ import {
   type ZooKeeper,
 } from "zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
+import { pollUnreadable, type Round } from "./watch_loop.ts";
 
 /** Failovers are paused: the current leader continues, but if it fails, no standby takes over. */
 export interface Pause {
@@ -59,7 +60,7 @@ export async function readPause(
 export async function readPausedLeader(
   zk: ZooKeeper,
   path: string,
-  options: { watch?: Watcher; signal: AbortSignal },
+  options: { watch?: Watcher; wakeAt?: Round["wakeAt"]; signal: AbortSignal },
 ): Promise<{ leader?: string } | undefined> {
   if (await statIfAllowed(zk, path, options) === undefined) return undefined;
   try {
@@ -67,8 +68,9 @@ export async function readPausedLeader(
     return format === FORMAT ? { leader: textOf(leader) } : {};
   } catch (error) {
     if (isZkError(error, "NoNode")) return undefined;
-    if (isZkError(error, "NoAuth")) return {};
-    throw error;
+    if (!isZkError(error, "NoAuth")) throw error;
+    pollUnreadable(options);
+    return {};
   }
 }
 

@@ -9,7 +9,7 @@ import { findMaintenance, MaintenanceError, readMaintenance } from "./maintenanc
 import { readPausedLeader } from "./pause.ts";
 import type { FitnessSource } from "./queue_place.ts";
 import { readRegistrations, type RegisteredMaster } from "./registration.ts";
-import { watchUntil } from "./watch_loop.ts";
+import { type Round, watchUntil } from "./watch_loop.ts";
 
 export interface TakeoverOptions extends LatchOptions {
   layout: ElectionLayout;
@@ -49,7 +49,7 @@ export async function waitForTakeover(
   if (obstacle === undefined) return;
   logger.warn(`not taking over because ${obstacle.reason}`);
   await watchUntil(zk, async ({ watch, wakeAt }) => {
-    const watching = { ...options, watch };
+    const watching = { ...options, watch, wakeAt };
     const [restrictions, { masters, followers }] = await Promise.all([
       readRestrictions(zk, watching),
       readFollowers(zk, node, watching),
@@ -65,12 +65,13 @@ export async function waitForTakeover(
 
 async function readRestrictions(
   zk: ZooKeeper,
-  { layout, participant, member, fitness, watch, signal }: TakeoverOptions & {
+  { layout, participant, member, fitness, watch, wakeAt, signal }: TakeoverOptions & {
     watch?: Watcher;
+    wakeAt?: Round["wakeAt"];
   },
 ): Promise<Restrictions> {
   const [pause, failsafe, maintenance] = await Promise.all([
-    readPausedLeader(zk, layout.pause, { watch, signal }),
+    readPausedLeader(zk, layout.pause, { watch, wakeAt, signal }),
     member && readRecord(zk, layout.failsafe, { watch, signal }),
     fitness && readMaintenance(zk, { layout, watch, signal }),
   ]);

@@ -36,6 +36,11 @@ export interface LoopOptions {
 
 const RETRY_MS = 1000;
 
+/** Schedules another round, because servers send no events about a node that the session may not read. */
+export function pollUnreadable({ wakeAt }: Partial<Pick<Round, "wakeAt">>): void {
+  wakeAt?.(monotonicNow() + RETRY_MS);
+}
+
 /** Yields now, and after each event of a watch or change of the session's state. Ends when the signal aborts. */
 export async function* eachChange(
   zk: ZooKeeper,

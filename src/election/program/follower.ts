@@ -82,7 +82,7 @@ export class ProgramFollower {
         if (this.#current.value === zk) this.#current.set(undefined);
         round.watch();
       };
-      const stop = await readProgramStop(zk, { layout, watch, signal });
+      const stop = await readProgramStop(zk, { ...round, layout, watch });
       if (stop && !this.#isStopped) {
         logger.warn("an operator has stopped the program", {
           by: stop.by,

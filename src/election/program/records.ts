@@ -11,6 +11,7 @@ import { Count, Flag, orAbsent, tryParse, validItems } from "../../base/schema.t
 import { shortText } from "../../base/text/printable.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { decodePause, type Pause } from "../pause.ts";
+import { pollUnreadable, type Round } from "../watch_loop.ts";
 
 const FORMAT = 1;
 /** Of requests at a time, and therefore of replies. */
@@ -99,9 +100,10 @@ export function decodeReplies(data: Uint8Array): ProgramReplies | undefined {
 /** Undefined if the program is not stopped. The node stops it regardless of its content and its ACL. */
 export async function readProgramStop(
   zk: ZooKeeper,
-  { layout: { program: { stop: path } }, watch, signal }: {
+  { layout: { program: { stop: path } }, watch, wakeAt, signal }: {
     layout: ElectionLayout;
     watch?: Watcher;
+    wakeAt?: Round["wakeAt"];
     signal: AbortSignal;
   },
 ): Promise<ProgramStop | undefined> {
@@ -111,7 +113,8 @@ export async function readProgramStop(
     return { since: shortText(since), by: shortText(by), reason: reason && shortText(reason, 300) };
   } catch (error) {
     if (isZkError(error, "NoNode")) return undefined;
-    if (isZkError(error, "NoAuth")) return { since: "unknown", by: "unknown", reason: null };
-    throw error;
+    if (!isZkError(error, "NoAuth")) throw error;
+    pollUnreadable({ wakeAt });
+    return { since: "unknown", by: "unknown", reason: null };
   }
 }

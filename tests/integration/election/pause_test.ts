@@ -230,6 +230,8 @@ Deno.test("an unreadable pause holds a candidate until it is deleted, and an unr
   await using candidate = await election.candidate("one");
   const waiting = candidate.campaign();
   await held(candidate);
+  // A session is answered in order, so the candidate has then finished its reads, and waits.
+  for (let trip = 0; trip < 10; trip++) await candidate.zk.sync("/");
   await election.observer.delete(layout.pause);
   await (await waiting).publish(ADDRESS, { signal });
   assert.ok((await election.observer.exists(layout.connectionInfo))?.ephemeralOwner);
