@@ -113,8 +113,9 @@ class Forwarder {
     const { maxConnections = MAX_CONNECTIONS } = this.#options;
     const connections = new Map<AbortController, Promise<void>>();
     while (!signal.aborted) {
+      const accepting = this.#listener.accept();
       try {
-        const client = await abortable(this.#listener.accept(), signal);
+        const client = await abortable(accepting, signal);
         if (connections.size >= maxConnections) {
           client.close();
           this.#warn("too many connections: closing new ones", { maxConnections });
@@ -126,6 +127,8 @@ class Forwarder {
           this.#serve(client, closing).finally(() => connections.delete(closing)),
         );
       } catch (error) {
+        // An accept cannot be cancelled, so it may still deliver a client.
+        accepting.then((late) => late.close()).catch(() => {});
         if (!signal.aborted) this.#warn("cannot accept a connection", { error: error as Error });
         await sleep(ACCEPT_PAUSE_MS, signal);
       }

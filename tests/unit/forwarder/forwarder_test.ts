@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
+import { abortable } from "../../../src/base/async/abortable.ts";
 import { LatestValue } from "../../../src/base/async/latest_value.ts";
 import {
   type ForwardOptions,
@@ -35,9 +36,12 @@ function startForwarder(options: Partial<ForwardOptions> = {}) {
     port: listener.addr.port,
     connect: () => Deno.connect({ hostname: host, port: listener.addr.port }),
     logs: (text: string) => until(() => log, (log) => log.includes(text)),
-    async [Symbol.asyncDispose]() {
+    async stop() {
       stop.abort();
       await running;
+    },
+    async [Symbol.asyncDispose]() {
+      await this.stop();
       listener.close();
     },
   };
@@ -164,4 +168,11 @@ Deno.test("listenWhenFree() takes the port when its owner closes it", async () =
   owner.close();
   using listener = await waiting;
   assert.equal(listener.addr.port, address.port);
+});
+
+Deno.test("forwardToLeader() closes a connection that it accepts after its end", async () => {
+  await using forwarder = startForwarder();
+  await forwarder.stop();
+  using client = await forwarder.connect();
+  await abortable(assertClosed(client), testTimeout());
 });
