@@ -55,7 +55,7 @@ const reload: Action = async (command, { isForced, signal }) => {
   if (hasSurvived && ready === undefined) return done(`${sent}; it has no health check`);
   const problem = hasSurvived ? await healthProblem(command, signal) : "it has exited";
   if (problem === undefined) return done(`${sent}; the health check passes`);
-  if (command.state.value.kind === "waiting") command.switch.restart();
+  await restartIfExited(command, signal);
   return { outcome: "failed", message: `${sent}, but ${problem}` };
 };
 
@@ -210,6 +210,14 @@ async function keepsRunning(
   ], signal);
   signal.throwIfAborted();
   return !isOther(command.state.value);
+}
+
+/** The exit must stay excused until the restart has begun, or the leader could still give up because of it. */
+async function restartIfExited(command: LeaderCommand, signal: AbortSignal): Promise<void> {
+  const { value: exited } = command.state;
+  if (exited.kind !== "waiting") return;
+  command.switch.restart();
+  await command.state.until((state) => state !== exited, { signal });
 }
 
 /** Tolerates as many failures as the regular checks do. */
