@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { campaign } from "../src/election/campaign.ts";
 import { Heartbeat } from "../src/election/heartbeat.ts";
 import { electionLayout } from "../src/election/layout.ts";

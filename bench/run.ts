@@ -4,7 +4,7 @@
  * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { ZooKeeperServer } from "../tests/support/zookeeper_server.ts";
 import { NativeClient } from "./clients/native_client.ts";
 import { openMasterdClient } from "./clients/masterd_client.ts";

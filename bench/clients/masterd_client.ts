@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import type { BenchClient } from "../workloads.ts";
 
 const NO_DATA = new Uint8Array();

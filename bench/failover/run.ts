@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { ZooKeeperServer } from "../../tests/support/zookeeper_server.ts";
 import { median } from "../statistics.ts";
 import { formatTable } from "../table.ts";

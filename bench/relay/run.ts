@@ -1,5 +1,5 @@
 /** The cost of `masterd run` for its program: ZooKeeper requests through the relay, and its memory. */
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { TestProcess } from "../../tests/support/process.ts";
 import { compareWithFirst } from "../comparison.ts";
 import { type PrivateMemory, privateMemory } from "../resource_usage.ts";

@@ -1,4 +1,4 @@
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { createLogger } from "../../src/base/log/logger.ts";
 import { StateStore } from "../../src/state/state_store.ts";
 import { FileStorage } from "../../src/state/storage/file_storage.ts";

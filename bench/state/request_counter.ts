@@ -1,4 +1,4 @@
-import { type OpenSocket, openTcpSocket } from "zookeeper";
+import { type OpenSocket, openTcpSocket } from "#zookeeper";
 
 const LENGTH_BYTES = 4;
 const XID_BYTES = 4;

@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { OpenStore } from "./open_store.ts";
 import type { StateMaster } from "./state_master.ts";
 

@@ -1,4 +1,4 @@
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { TestProcess } from "../../tests/support/process.ts";
 import { type LoadCounts, type LoadResult, NODES } from "./load_process.ts";
 import { BenchServer, type ServerKind } from "./server.ts";

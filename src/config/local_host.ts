@@ -1,4 +1,4 @@
-import { type ResolveHost, resolveHost } from "zookeeper";
+import { type ResolveHost, resolveHost } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { isInIpRange } from "../net/ip_ranges.ts";

@@ -1,4 +1,4 @@
-import { type SessionEvent, ZooKeeper } from "zookeeper";
+import { type SessionEvent, ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../config/configuration.ts";

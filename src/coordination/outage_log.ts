@@ -1,4 +1,4 @@
-import { RefusedError } from "zookeeper";
+import { RefusedError } from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 

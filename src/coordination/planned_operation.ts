@@ -3,7 +3,7 @@
  * The mark is an ephemeral child of their record: they watch that anyway, and the mark cannot outlive its operation.
  * @module
  */
-import { isZkError, joinPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isZkError, joinPath, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { asError, createLogger, type Logger } from "../base/log/logger.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../config/configuration.ts";

@@ -1,4 +1,4 @@
-import type { ClientOptions, SessionCredentials, ZooKeeper } from "zookeeper";
+import type { ClientOptions, SessionCredentials, ZooKeeper } from "#zookeeper";
 import type { HeartbeatListener } from "../election/eviction.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
 import type { CampaignOptions } from "../election/campaign.ts";

@@ -4,7 +4,7 @@ import {
   type SessionEvent,
   type SessionState,
   ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { sleep } from "../base/async/delay.ts";

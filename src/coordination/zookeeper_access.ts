@@ -1,4 +1,4 @@
-import { type Acl, type ClientOptions, CREATOR_ACL, OPEN_ACL } from "zookeeper";
+import { type Acl, type ClientOptions, CREATOR_ACL, OPEN_ACL } from "#zookeeper";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
 

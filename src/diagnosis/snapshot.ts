@@ -1,4 +1,4 @@
-import type { RefusalKind } from "zookeeper";
+import type { RefusalKind } from "#zookeeper";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { HighAvailabilityMode } from "../config/values/high_availability.ts";
 import type { PastLeadership } from "../election/history.ts";

@@ -1,5 +1,5 @@
 import { clearImmediate, setImmediate } from "node:timers";
-import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "#zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
 import type { Logger } from "../base/log/logger.ts";

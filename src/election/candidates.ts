@@ -1,4 +1,4 @@
-import { joinPath, orGone, type Watcher, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type Watcher, type ZooKeeper } from "#zookeeper";
 import { type LatchQueue, latchQueue } from "./latch_order.ts";
 import type { ElectionLayout } from "./layout.ts";
 

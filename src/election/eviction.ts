@@ -28,7 +28,7 @@
  * node, after which its versions would repeat.
  * @module
  */
-import { isZkError, orGone, type TransactionStep, type ZooKeeper } from "zookeeper";
+import { isZkError, orGone, type TransactionStep, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { readFirst } from "./candidates.ts";

@@ -9,7 +9,7 @@ import {
   TransactionError,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { DeadlineTimer } from "../base/async/deadline_timer.ts";
 import type { Logger } from "../base/log/logger.ts";

@@ -9,7 +9,7 @@ import {
   type TransactionStep,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { nextVersion } from "../zookeeper/wire/constants.ts";
 import { decodeHistory, encodeHistory, type PastLeadership } from "./history.ts";

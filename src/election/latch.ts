@@ -6,7 +6,7 @@ import {
   retryOnConnectionLoss,
   type Stat,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { candidatePrefix } from "./latch_order.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
 import { readChildren, readQueue } from "./candidates.ts";

@@ -5,7 +5,7 @@ import {
   type SessionState,
   TransactionError,
   type Watcher,
-} from "zookeeper";
+} from "#zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
 import { DeadlineTimer } from "../base/async/deadline_timer.ts";

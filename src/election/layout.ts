@@ -1,4 +1,4 @@
-import { joinPath } from "zookeeper";
+import { joinPath } from "#zookeeper";
 
 /** The paths of an election in ZooKeeper; the same as in Flink since 1.15. */
 export type ElectionLayout = ReturnType<typeof electionLayout>;

@@ -9,7 +9,7 @@ import {
   TransactionError,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import type { ElectionLayout } from "./layout.ts";
 import { encodeDetails, encodeLeaderInformation, type Publication } from "./leader_format.ts";
 import { leaderAddress } from "./leadership.ts";

@@ -1,4 +1,4 @@
-import { getDataIfExists, isFinal, isZkError, type ZooKeeper } from "zookeeper";
+import { getDataIfExists, isFinal, isZkError, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import type { ElectionLayout } from "./layout.ts";
 import {

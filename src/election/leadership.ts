@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { monotonicNow } from "../base/clock.ts";
 import type { Defect } from "./fitness.ts";
 

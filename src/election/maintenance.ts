@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { getDataIfExists, isZkError, type Watcher, type ZooKeeper } from "zookeeper";
+import { getDataIfExists, isZkError, type Watcher, type ZooKeeper } from "#zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { NonEmpty, orNull, Printable, tryParse, validItems } from "../base/schema.ts";
 import { shortText } from "../base/text/printable.ts";

@@ -7,7 +7,7 @@ import {
   retryOnConnectionLoss,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";

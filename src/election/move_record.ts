@@ -10,7 +10,7 @@ import {
   orGone,
   retryOnConnectionLoss,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { orAbsent, Printable, tryParse, validItems } from "../base/schema.ts";
 import type { ElectionLayout } from "./layout.ts";

@@ -5,7 +5,7 @@ import {
   statIfAllowed,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { pollUnreadable, type Round } from "./watch_loop.ts";
 

@@ -8,7 +8,7 @@ import {
   TransactionError,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter, isTimeoutError } from "../base/async/abortable.ts";
 import type { ElectionLayout } from "./layout.ts";
 import type { LeaderInformation } from "./leadership.ts";

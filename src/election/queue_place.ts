@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { readFirst, readQueue } from "./candidates.ts";
 import type { LatchNode } from "./latch.ts";

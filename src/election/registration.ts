@@ -6,7 +6,7 @@ import {
   parentPath,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { readChildren } from "./candidates.ts";
 import { watchUntil } from "./watch_loop.ts";
 import { encodeJson, parseObject } from "../base/json_document.ts";

@@ -3,7 +3,7 @@
  * only until one of its children changes, so that no master has to remove it.
  * @module
  */
-import { type NodeData, orGone, type ZooKeeper } from "zookeeper";
+import { type NodeData, orGone, type ZooKeeper } from "#zookeeper";
 import type { ElectionLayout } from "./layout.ts";
 
 const MARK = "retired";

@@ -1,4 +1,4 @@
-import type { Watcher, ZooKeeper } from "zookeeper";
+import type { Watcher, ZooKeeper } from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { readLatchNodes } from "./candidates.ts";
 import type { FailsafeMember, Obstacle } from "./failsafe/member.ts";

@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { backoff } from "../base/async/backoff.ts";
 import { DeadlineTimer } from "../base/async/deadline_timer.ts";
 import { sleep } from "../base/async/delay.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import * as v from "valibot";
-import { joinPath, orGone, type Stat, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type Stat, type ZooKeeper } from "#zookeeper";
 import { encodeJson, parseJson } from "../base/json_document.ts";
 import { orAbsent, Printable, tryParse } from "../base/schema.ts";
 import { applicationPath } from "../election/layout.ts";

@@ -1,4 +1,4 @@
-import { parentPath } from "zookeeper";
+import { parentPath } from "#zookeeper";
 import { shortText } from "../base/text/printable.ts";
 import { quoted } from "../base/text/shell_word.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";

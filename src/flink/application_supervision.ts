@@ -1,4 +1,4 @@
-import { ZooKeeper } from "zookeeper";
+import { ZooKeeper } from "#zookeeper";
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";

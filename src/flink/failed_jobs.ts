@@ -1,6 +1,6 @@
 /** The record of failed jobs. Flink keeps them only in its leader, and only for an hour. */
 import * as v from "valibot";
-import { isZkError, joinPath, orGone, type ZooKeeper } from "zookeeper";
+import { isZkError, joinPath, orGone, type ZooKeeper } from "#zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { Flag, orAbsent, Printable, tryParse, validItems } from "../base/schema.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";

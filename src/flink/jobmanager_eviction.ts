@@ -1,5 +1,5 @@
 /** How a supervisor evicts the leading JobManager of a lost host. The proof is in jobmanager_lease.ts. */
-import { joinPath, orGone, parentPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, parentPath, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { readChildren, readFirst } from "../election/candidates.ts";

@@ -60,7 +60,7 @@ import {
   joinPath,
   TransactionError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { delay } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";

@@ -1,4 +1,4 @@
-import type { Stat, ZooKeeper } from "zookeeper";
+import type { Stat, ZooKeeper } from "#zookeeper";
 import { aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";

@@ -1,4 +1,4 @@
-import { orGone, resolveHost, type ZooKeeper } from "zookeeper";
+import { orGone, resolveHost, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { poll } from "../base/async/delay.ts";
 import { inParallel } from "../base/async/in_parallel.ts";

@@ -1,4 +1,4 @@
-import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
+import { closeSession, parseConnectString, type SessionCredentials } from "#zookeeper";
 import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTogether } from "../base/async/run_together.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { joinPath, orGone, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";

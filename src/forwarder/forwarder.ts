@@ -1,5 +1,5 @@
 import { setImmediate } from "node:timers/promises";
-import { writeAll } from "zookeeper";
+import { writeAll } from "#zookeeper";
 import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";

@@ -1,4 +1,4 @@
-import { resolveHost } from "zookeeper";
+import { resolveHost } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { isLoopback } from "../net/locality.ts";
 

@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { formatAddress } from "../config/values/host_port.ts";

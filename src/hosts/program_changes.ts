@@ -3,7 +3,7 @@
  * must not wait for a cool-down.
  * @module
  */
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { describeError } from "../base/log/logger.ts";
 import type { Configuration } from "../config/configuration.ts";

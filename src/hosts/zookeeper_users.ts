@@ -1,4 +1,4 @@
-import { connect, openServer } from "zookeeper";
+import { connect, openServer } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { findClusters, type ListedNode } from "../diagnosis/listing/find_clusters.ts";

@@ -1,4 +1,4 @@
-import { closeSession, parseConnectString, type SessionCredentials } from "zookeeper";
+import { closeSession, parseConnectString, type SessionCredentials } from "#zookeeper";
 import type { Logger } from "../base/log/logger.ts";
 import { accessOptions } from "../zookeeper/access/options.ts";
 import type { AccessSettings } from "../zookeeper/access/settings.ts";

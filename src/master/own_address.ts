@@ -1,4 +1,4 @@
-import { type ResolveHost, resolveHost } from "zookeeper";
+import { type ResolveHost, resolveHost } from "#zookeeper";
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { sleep } from "../base/async/delay.ts";
 import { ConfigError } from "../base/config_error.ts";

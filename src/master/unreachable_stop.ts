@@ -11,7 +11,7 @@ import { RANKS } from "../election/fitness.ts";
 import { rankOf } from "../election/latch_order.ts";
 import type { ElectionLayout } from "../election/layout.ts";
 import type { Leadership } from "../election/leadership.ts";
-import { statIfAllowed } from "zookeeper";
+import { statIfAllowed } from "#zookeeper";
 
 export interface UnreachableStopOptions {
   /** Whether clients reach this leader at none of its virtual IP addresses. */

@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
 import { StorageError } from "./storage/errors.ts";

@@ -4,7 +4,7 @@ import {
   joinPath,
   retryOnConnectionLoss,
   type TransactionStep,
-} from "zookeeper";
+} from "#zookeeper";
 import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import type { Entry, Expectation } from "./entry.ts";
 import { isStateError, StateError } from "./errors.ts";

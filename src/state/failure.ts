@@ -1,4 +1,4 @@
-import { ZkError } from "zookeeper";
+import { ZkError } from "#zookeeper";
 import { StorageError } from "./storage/errors.ts";
 import { StateError } from "./errors.ts";
 

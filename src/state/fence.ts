@@ -6,7 +6,7 @@ import {
   type TransactionStep,
   ZkError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { StateError } from "./errors.ts";
 
 /** Lets ZooKeeper check in each write transaction that the writer is still the leader. */

@@ -1,4 +1,4 @@
-import { type NodeData, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { type NodeData, orGone, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { isStorageError, StorageError } from "./storage/errors.ts";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import { StateError } from "./errors.ts";

@@ -1,4 +1,4 @@
-import { type Acl, joinPath, retryOnConnectionLoss, type TransactionStep } from "zookeeper";
+import { type Acl, joinPath, retryOnConnectionLoss, type TransactionStep } from "#zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { MAX_ZOOKEEPER_BLOB_BYTES } from "./storage/options.ts";
 import { newBlobName } from "./blobs.ts";

@@ -1,4 +1,4 @@
-import { joinPath } from "zookeeper";
+import { joinPath } from "#zookeeper";
 
 /** The znodes of the state. */
 export type StateLayout = ReturnType<typeof stateLayout>;

@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   ZkError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { inParallel } from "../base/async/in_parallel.ts";
 import { readChildren } from "../election/candidates.ts";
 import { type Expectation, isEntryName } from "./entry.ts";

@@ -1,4 +1,4 @@
-import { type Acl, parentPath, retryOnConnectionLoss, type TransactionStep } from "zookeeper";
+import { type Acl, parentPath, retryOnConnectionLoss, type TransactionStep } from "#zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import { isStorageError } from "./storage/errors.ts";

@@ -5,7 +5,7 @@ import {
   joinPath,
   retryOnConnectionLoss,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import type { Bytes, Storage } from "./storage/storage.ts";
 import {
   type BrokenEntry,

@@ -1,4 +1,4 @@
-import { type Acl, isFinal, OPEN_ACL } from "zookeeper";
+import { type Acl, isFinal, OPEN_ACL } from "#zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";

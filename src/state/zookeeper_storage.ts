@@ -6,7 +6,7 @@ import {
   type TransactionStep,
   ZkError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter, isTimeoutError, untilAborted } from "../base/async/abortable.ts";
 import { Semaphore } from "../base/async/semaphore.ts";
 import { TokenBucket } from "../base/async/token_bucket.ts";

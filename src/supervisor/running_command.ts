@@ -1,4 +1,4 @@
-import type { SessionCredentials } from "zookeeper";
+import type { SessionCredentials } from "#zookeeper";
 import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";

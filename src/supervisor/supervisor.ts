@@ -1,4 +1,4 @@
-import type { SessionCredentials } from "zookeeper";
+import type { SessionCredentials } from "#zookeeper";
 import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";

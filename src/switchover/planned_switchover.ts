@@ -1,4 +1,4 @@
-import { isFinal } from "zookeeper";
+import { isFinal } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { longestStartMs } from "../config/sections/leader_command.ts";
 import { longestStopMs } from "../config/sections/command_configuration.ts";

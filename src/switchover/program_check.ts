@@ -2,7 +2,7 @@
  * Whether the target of a planned move would give the same service as the leader, and why it has failed to.
  * @module
  */
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import type { Configuration } from "../config/configuration.ts";
 import { inquiryOptions } from "../coordination/command_session.ts";
 import { commandOf } from "../diagnosis/rules/command.ts";

@@ -1,4 +1,4 @@
-import { resolveHost, type ZooKeeper } from "zookeeper";
+import { resolveHost, type ZooKeeper } from "#zookeeper";
 import { WebClient } from "../api/client/web_client.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import type { Configuration } from "../config/configuration.ts";

@@ -2,7 +2,7 @@
  * A client for Apache ZooKeeper 3.5 and newer, over plain TCP or a custom socket.
  *
  * ```ts
- * import { connect } from "zookeeper";
+ * import { connect } from "#zookeeper";
  *
  * const signal = AbortSignal.timeout(10_000);
  * await using zk = await connect("127.0.0.1:2181", { sessionTimeoutMs: 10_000, signal });

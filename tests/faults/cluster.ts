@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { TEST_TIMEOUT_MS, testTimeout } from "../support/test_timeout.ts";
 import { freePorts } from "../support/ports.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";

@@ -1,4 +1,4 @@
-import { connect, isZkError, joinPath } from "zookeeper";
+import { connect, isZkError, joinPath } from "#zookeeper";
 import { electionLayout } from "../../src/election/layout.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { electionLayout } from "../../src/election/layout.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { readFailedJobs } from "../../src/flink/failed_jobs.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { readReports } from "../../src/flink/supervisor_report.ts";

@@ -1,6 +1,6 @@
 import { parseArgs } from "node:util";
 import { OpCode, SpecialXid } from "../../src/zookeeper/wire/constants.ts";
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import { RawZooKeeper, request } from "../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";

@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import type { CampaignOptions } from "../../src/election/campaign.ts";
 import { Heartbeat } from "../../src/election/heartbeat.ts";
 import { electionLayout } from "../../src/election/layout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { campaign } from "../../src/election/campaign.ts";
 import type { Leadership } from "../../src/election/leadership.ts";
 import { testTimeout } from "../support/test_timeout.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import {
   assertRefused,
   checkFailover,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { childrenWithArgument } from "../support/process_tree.ts";
 import { latchQueue } from "../../src/election/latch_order.ts";
 import { freePorts } from "../support/ports.ts";

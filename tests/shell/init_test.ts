@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { appendFile, readFile, rename } from "node:fs/promises";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { freePort } from "../support/ports.ts";
 import { SilentServer } from "../support/silent_server.ts";

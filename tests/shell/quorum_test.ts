@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { chmod, cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { testTimeout } from "../support/test_timeout.ts";
 import { freePort, freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";

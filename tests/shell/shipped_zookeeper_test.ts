@@ -1,6 +1,6 @@
 /** Real servers of Apache ZooKeeper, as the scripts start them. */
 import assert from "node:assert/strict";
-import { connect, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { connect, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { quoted } from "../../src/base/text/shell_word.ts";
 import { modeOf, type ServerState, stateOf } from "../../src/diagnosis/ensemble/server_state.ts";
 import { encodeRegistration } from "../../src/election/registration.ts";

@@ -1,4 +1,4 @@
-import { connect, OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { connect, OPEN_ACL, type ZooKeeper } from "#zookeeper";
 import { CONNECT_TIMEOUT_MS } from "../../src/coordination/command_session.ts";
 import { abandonAfter } from "../../src/base/async/abortable.ts";
 import { resetRecord } from "../../src/election/failsafe/record.ts";

@@ -1,5 +1,5 @@
 /** Connects the real rule for who leads to a simulated master, as `BoundMaster` and `RunningMaster` do for a real one. */
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import type { Logger } from "../../src/base/log/logger.ts";
 import { AutomaticMoves } from "../../src/master/policy/automatic_moves.ts";
 import { defectsOf, isCommandReady, type Reports } from "../../src/master/policy/defects.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import { delay } from "../../src/base/async/delay.ts";
 import { REMOVAL_DELAY_MS } from "../../src/election/failsafe/record_keeper.ts";
 import { forgetMoves, holdFailback } from "../../src/election/move_record.ts";

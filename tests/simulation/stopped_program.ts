@@ -1,5 +1,5 @@
 /** `masterd program`, and its guarantee: after an acknowledged stop, no command is active until a start is attempted. */
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import type { Logger } from "../../src/base/log/logger.ts";
 import { controlProgram } from "../../src/election/program/control.ts";
 import { ProgramFollower } from "../../src/election/program/follower.ts";

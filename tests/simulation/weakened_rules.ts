@@ -225,7 +225,7 @@ export async function runWeakened(
     );
     const imports = {
       valibot: config.imports.valibot,
-      zookeeper: import.meta.resolve("zookeeper"),
+      "#zookeeper": import.meta.resolve("#zookeeper"),
       [original.href]: pathToFileURL(copy),
     };
     await Deno.writeTextFile(copy, text);

@@ -2,7 +2,7 @@
  * `class_archive.ts FILE` creates a class data sharing archive of Apache ZooKeeper, which shortens
  * the start of each test server by a quarter. Before Java 13 there are no such archives.
  */
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { testTimeout } from "./test_timeout.ts";
 import { QUICK_JVM, ZooKeeperServer } from "./zookeeper_server.ts";
 

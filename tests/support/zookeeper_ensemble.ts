@@ -1,4 +1,4 @@
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { freePort } from "./ports.ts";
 import { TcpProxy } from "./tcp_proxy.ts";
 import { testTimeout } from "./test_timeout.ts";

@@ -44,7 +44,9 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "@std/cli/parse-args": ["cli"],
 };
 
-const ALIASES: Readonly<Record<string, string>> = { "zookeeper": "src/zookeeper/mod.ts" };
+// The import map also has the client as `zookeeper`, for factory modules only: on npm, that name
+// belongs to another package.
+const ALIASES: Readonly<Record<string, string>> = { "#zookeeper": "src/zookeeper/mod.ts" };
 
 /** Returns an error message if `file` may not import `specifier`. */
 export function importProblem(file: string, specifier: string): string | undefined {

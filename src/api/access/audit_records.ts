@@ -7,7 +7,7 @@ import {
   statIfAllowed,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";

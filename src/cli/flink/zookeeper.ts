@@ -1,6 +1,6 @@
 /** The servers of Flink's conf/zoo.cfg. They run as in masterd's own clusters, but without its scripts. */
 import { join } from "node:path";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { hasConfFile, loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { hostKey } from "../../net/locality.ts";
 import { clientListener } from "../../config/zoo_cfg/zoo_cfg.ts";

@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { StartError } from "../../base/start_error.ts";

@@ -8,7 +8,7 @@ import {
   statIfAllowed,
   TransactionError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { clientOptions } from "../../coordination/zookeeper_access.ts";

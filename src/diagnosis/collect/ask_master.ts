@@ -1,4 +1,4 @@
-import type { ResolveHost } from "zookeeper";
+import type { ResolveHost } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";

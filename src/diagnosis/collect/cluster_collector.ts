@@ -1,4 +1,4 @@
-import { resolveHost } from "zookeeper";
+import { resolveHost } from "#zookeeper";
 import type { Configuration } from "../../config/configuration.ts";
 import { WebClient } from "../../api/client/web_client.ts";
 import { READ_DENIED, TokenError } from "../../api/access/token_header.ts";

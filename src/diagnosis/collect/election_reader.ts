@@ -6,7 +6,7 @@ import {
   statIfAllowed,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { isForeign, isPublisher } from "../../election/candidates.ts";
 import { readHistory } from "../../election/history_node.ts";

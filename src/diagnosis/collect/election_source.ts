@@ -1,4 +1,4 @@
-import { isZkError, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isZkError, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../coordination/open.ts";

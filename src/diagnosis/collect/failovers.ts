@@ -2,7 +2,7 @@ import * as v from "valibot";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { WebClient } from "../../api/client/web_client.ts";
-import type { ResolveHost } from "zookeeper";
+import type { ResolveHost } from "#zookeeper";
 import { fields } from "../../base/json_document.ts";
 import { Finite, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
 

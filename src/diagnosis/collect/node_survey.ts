@@ -1,4 +1,4 @@
-import { resolveHost } from "zookeeper";
+import { resolveHost } from "#zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";

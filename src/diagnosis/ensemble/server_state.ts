@@ -1,4 +1,4 @@
-import { openServer, type OpenSocket, RefusedError } from "zookeeper";
+import { openServer, type OpenSocket, RefusedError } from "#zookeeper";
 import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 import { describeError } from "../../base/log/logger.ts";

@@ -1,4 +1,4 @@
-import { resolveHost } from "zookeeper";
+import { resolveHost } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
 import { isLoopback, isWildcard } from "../../net/locality.ts";

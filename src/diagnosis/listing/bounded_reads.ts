@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type Stat,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 
 /** Thrown when the limit of reads is reached. */
 export class TooManyReadsError extends Error {

@@ -1,4 +1,4 @@
-import { joinPath, type NodeData } from "zookeeper";
+import { joinPath, type NodeData } from "#zookeeper";
 import { stateLayout } from "../../state/layout.ts";
 import type { BoundedReads } from "./bounded_reads.ts";
 import type { ClusterKind } from "./cluster_parts.ts";

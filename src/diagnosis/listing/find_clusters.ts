@@ -1,4 +1,4 @@
-import { isZkError, joinPath, parentPath, type ZooKeeper } from "zookeeper";
+import { isZkError, joinPath, parentPath, type ZooKeeper } from "#zookeeper";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { APPLICATION_SUFFIX } from "../../election/layout.ts";
 import { BoundedReads, TooManyReadsError } from "./bounded_reads.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { WebClient } from "../../api/client/web_client.ts";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";

@@ -1,4 +1,4 @@
-import { connect, isZkError, joinPath, statIfAllowed, type ZooKeeper } from "zookeeper";
+import { connect, isZkError, joinPath, statIfAllowed, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEYS } from "../../config/keys.ts";

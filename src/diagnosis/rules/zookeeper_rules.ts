@@ -1,4 +1,4 @@
-import type { RefusalKind } from "zookeeper";
+import type { RefusalKind } from "#zookeeper";
 import { findMaintenance } from "../../election/maintenance.ts";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {

@@ -1,4 +1,4 @@
-import { joinPath, type ZooKeeper } from "zookeeper";
+import { joinPath, type ZooKeeper } from "#zookeeper";
 import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";

@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type Watcher,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { type Candidate, isForeign, STATE_COMMAND } from "../candidates.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { ElectionLayout } from "../layout.ts";

@@ -1,4 +1,4 @@
-import { type Acl, isZkError, type TransactionStep } from "zookeeper";
+import { type Acl, isZkError, type TransactionStep } from "#zookeeper";
 import { sleep } from "../../base/async/delay.ts";
 import { asError } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";

@@ -6,7 +6,7 @@ import {
   parentPath,
   retryOnConnectionLoss,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import { delay, poll } from "../../base/async/delay.ts";
 import { listed } from "../../base/text/phrases.ts";

@@ -1,4 +1,4 @@
-import { type Acl, isZkError, joinPath, orGone, type Watcher, type ZooKeeper } from "zookeeper";
+import { type Acl, isZkError, joinPath, orGone, type Watcher, type ZooKeeper } from "#zookeeper";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { sleep } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";

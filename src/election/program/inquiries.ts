@@ -4,7 +4,7 @@
  * cluster anyway, whereas the status port may be open to all.
  * @module
  */
-import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { type Acl, joinPath, orGone, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { abandonAfter, isTimeoutError } from "../../base/async/abortable.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { RegisteredMaster } from "../registration.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import * as v from "valibot";
-import { isZkError, statIfAllowed, type Watcher, type ZooKeeper } from "zookeeper";
+import { isZkError, statIfAllowed, type Watcher, type ZooKeeper } from "#zookeeper";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import { Count, Flag, orAbsent, tryParse, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";

@@ -6,7 +6,7 @@ import {
   orGone,
   retryOnConnectionLoss,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { readElection } from "../candidates.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readRegistrations, type RegisteredMaster } from "../registration.ts";

@@ -1,4 +1,4 @@
-import { type Acl, isFinal, isZkError, type TransactionStep, type ZooKeeper } from "zookeeper";
+import { type Acl, isFinal, isZkError, type TransactionStep, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { FailsafeMember } from "../failsafe/member.ts";

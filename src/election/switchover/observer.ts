@@ -7,7 +7,7 @@ import {
   type Watcher,
   type WatchEvent,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import { readLeader } from "../leader_retrieval.ts";

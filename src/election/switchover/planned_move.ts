@@ -1,4 +1,4 @@
-import { type Acl, orGone, type ZooKeeper } from "zookeeper";
+import { type Acl, orGone, type ZooKeeper } from "#zookeeper";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Watching } from "../watch_loop.ts";
 import { decodeHold, decodeReady, encodeReady, type Hold } from "./documents.ts";

@@ -1,4 +1,4 @@
-import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "zookeeper";
+import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";

@@ -6,7 +6,7 @@ import {
   retryOnConnectionLoss,
   TransactionError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";

@@ -4,7 +4,7 @@
  * was the last one.
  * @module
  */
-import { isZkError, type ZooKeeper } from "zookeeper";
+import { isZkError, type ZooKeeper } from "#zookeeper";
 import { applicationPath } from "../../election/layout.ts";
 import { encodeApplication, hasEnded, type Progress, readApplication } from "../application.ts";
 import { pointersPath } from "./stored_jobs.ts";

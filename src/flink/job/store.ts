@@ -5,7 +5,7 @@ import {
   retryOnConnectionLoss,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { poll } from "../../base/async/delay.ts";
 import { encodeJson } from "../../base/json_document.ts";

@@ -1,4 +1,4 @@
-import { joinPath, orGone, type ZooKeeper } from "zookeeper";
+import { joinPath, orGone, type ZooKeeper } from "#zookeeper";
 import type { FlinkInstallation } from "../installation.ts";
 
 /** An unfinished job in ZooKeeper. */

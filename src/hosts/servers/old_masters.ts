@@ -3,7 +3,7 @@
  * ZooKeeper 3.8.2 skip if their leader is newer (ZOOKEEPER-4026), so versions must not be mixed while they run.
  * @module
  */
-import { isZkError, retryOnConnectionLoss } from "zookeeper";
+import { isZkError, retryOnConnectionLoss } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { shortText } from "../../base/text/printable.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";

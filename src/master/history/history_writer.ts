@@ -1,5 +1,5 @@
 /** Records the leaderships of this master and their outages in ZooKeeper, at once or as soon as that is possible. */
-import type { Acl, ZooKeeper } from "zookeeper";
+import type { Acl, ZooKeeper } from "#zookeeper";
 import { abandonAfter, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";

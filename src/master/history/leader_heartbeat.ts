@@ -1,4 +1,4 @@
-import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "zookeeper";
+import { joinPath, type SessionState, type Watcher, type ZooKeeper } from "#zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { delay } from "../../base/async/delay.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { type Acl, isZkError, joinPath, orGone, parentPath, type ZooKeeper } from "zookeeper";
+import { type Acl, isZkError, joinPath, orGone, parentPath, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";

@@ -1,4 +1,4 @@
-import { type Acl, statIfAllowed, type ZooKeeper } from "zookeeper";
+import { type Acl, statIfAllowed, type ZooKeeper } from "#zookeeper";
 import type { NodeStatus } from "../../api/status.ts";
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay, sleep, untilTickMs } from "../../base/async/delay.ts";

@@ -3,7 +3,7 @@
  * password against a plain one. The key is only in ZooKeeper, where the first master creates it.
  * @module
  */
-import { isZkError, orGone, parentPath, type ZooKeeper } from "zookeeper";
+import { isZkError, orGone, parentPath, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
 import type { SessionSource } from "../../coordination/services.ts";

@@ -1,4 +1,4 @@
-import { type Acl, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { type Acl, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { electionLayout } from "../../election/layout.ts";
 import type { Leadership } from "../../election/leadership.ts";
 import { findMaintenance, readMaintenance } from "../../election/maintenance.ts";

@@ -1,4 +1,4 @@
-import { isZkError } from "zookeeper";
+import { isZkError } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { StateAccess } from "../status.ts";

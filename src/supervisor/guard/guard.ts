@@ -1,4 +1,4 @@
-import { parseConnectString } from "zookeeper";
+import { parseConnectString } from "#zookeeper";
 import { abortable } from "../../base/async/abortable.ts";
 import { delay, sleep } from "../../base/async/delay.ts";
 import { invariant, onViolation } from "../../base/invariant.ts";

@@ -1,4 +1,4 @@
-import { parseConnectString } from "zookeeper";
+import { parseConnectString } from "#zookeeper";
 import { abortable } from "../../base/async/abortable.ts";
 import { sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";

@@ -1,4 +1,4 @@
-import { closeSession, parseConnectString } from "zookeeper";
+import { closeSession, parseConnectString } from "#zookeeper";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { invariant } from "../../base/invariant.ts";
 import { accessOptions } from "../../zookeeper/access/options.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import { parseConnectString, type SessionCredentials } from "zookeeper";
+import { parseConnectString, type SessionCredentials } from "#zookeeper";
 import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../../net/virtual_ip.ts";
 import { Hook } from "../guard/guard_protocol.ts";
 import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";

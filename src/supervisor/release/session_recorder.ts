@@ -1,5 +1,5 @@
 import { join } from "node:path";
-import type { SessionCredentials } from "zookeeper";
+import type { SessionCredentials } from "#zookeeper";
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";

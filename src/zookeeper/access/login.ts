@@ -1,4 +1,4 @@
-import { formatServer, isZkError, type PreparedLogin, RefusedError, type Server } from "zookeeper";
+import { formatServer, isZkError, type PreparedLogin, RefusedError, type Server } from "#zookeeper";
 import { abortable } from "../../base/async/abortable.ts";
 import { asError } from "../../base/log/logger.ts";
 import { digestClient } from "../../auth/sasl/digest_md5.ts";

@@ -1,4 +1,4 @@
-import { type ClientOptions, type Login, schemeAuthentication, type Server } from "zookeeper";
+import { type ClientOptions, type Login, schemeAuthentication, type Server } from "#zookeeper";
 import type { AccessSettings, SaslSettings } from "./settings.ts";
 import { transport } from "./sockets.ts";
 

@@ -6,7 +6,7 @@ import {
   RefusedError,
   type Socket,
   writeAll,
-} from "zookeeper";
+} from "#zookeeper";
 import { connectTcpEagerly } from "../../net/connect.ts";
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";

@@ -1,4 +1,4 @@
-import type { SessionCredentials } from "zookeeper";
+import type { SessionCredentials } from "#zookeeper";
 import { OpCode } from "../wire/constants.ts";
 import { JuteReader, ProtocolError } from "../wire/jute_reader.ts";
 import {

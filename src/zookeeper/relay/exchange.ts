@@ -1,5 +1,5 @@
 /** How the bytes of one relayed connection are passed on, and the ways in which it ends. */
-import { type Socket, writeAll } from "zookeeper";
+import { type Socket, writeAll } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { type Addresses, resetConnection } from "../../net/tcp_reset.ts";

@@ -1,5 +1,5 @@
 import * as v from "valibot";
-import type { SessionCredentials } from "zookeeper";
+import type { SessionCredentials } from "#zookeeper";
 import { fields } from "../../base/json_document.ts";
 
 /** The credentials of a session as JSON, in the session file and in messages of the guard. */

@@ -9,7 +9,7 @@ import {
   type Server,
   type SessionCredentials,
   type Socket,
-} from "zookeeper";
+} from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { sleep } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";

@@ -1,4 +1,4 @@
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { checkState } from "../../../src/state/check.ts";
 import { isStateError } from "../../../src/state/errors.ts";

@@ -5,7 +5,7 @@ import {
   parentPath,
   type TransactionStep,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";
 import { freePort } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { clusterConf, MasterdHome } from "../../support/daemons/masterd_home.ts";

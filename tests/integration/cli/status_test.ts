@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, joinPath } from "zookeeper";
+import { connect, joinPath } from "#zookeeper";
 import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../support/plain_http_server.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";

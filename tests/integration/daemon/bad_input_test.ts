@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, ZooKeeper } from "zookeeper";
+import { connect, ZooKeeper } from "#zookeeper";
 import type { ClusterDocument } from "../../../src/api/cluster_document.ts";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";

@@ -1,6 +1,6 @@
 // A minimal daemon: owns a session and an ephemeral node, runs a command outside its process group,
 // and writes the session file. Arguments: connect string, session file, node, workload.
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { SessionFile } from "../../../src/supervisor/release/session_file.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { readCandidates } from "../../../src/election/candidates.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath } from "zookeeper";
+import { joinPath } from "#zookeeper";
 import { call } from "../../../src/api/client/call.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath } from "zookeeper";
+import { joinPath } from "#zookeeper";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../support/random_source.ts";

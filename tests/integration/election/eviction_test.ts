@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath } from "zookeeper";
+import { joinPath } from "#zookeeper";
 import { evictWhenSilent, masterEviction } from "../../../src/election/eviction.ts";
 import type { FailsafeMember } from "../../../src/election/failsafe/member.ts";
 import { joinLatch } from "../../../src/election/latch.ts";

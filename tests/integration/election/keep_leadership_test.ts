@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError, joinPath } from "zookeeper";
+import { isZkError, joinPath } from "#zookeeper";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../support/random_source.ts";
 import { deleteAll, layout, LIMIT_MS, loss, renewal, TestElection } from "./test_election.ts";

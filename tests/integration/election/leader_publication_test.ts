@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError, parentPath, TransactionError } from "zookeeper";
+import { isZkError, parentPath, TransactionError } from "#zookeeper";
 import { decodeDetails, decodeLeaderInformation } from "../../../src/election/leader_format.ts";
 import { type Leadership, LeadershipLostError } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath, OPEN_ACL, parentPath, type ZooKeeper } from "zookeeper";
+import { joinPath, OPEN_ACL, parentPath, type ZooKeeper } from "#zookeeper";
 import { encodeDetails, encodeLeaderInformation } from "../../../src/election/leader_format.ts";
 import { publish } from "../../../src/election/leader_publication.ts";
 import { followLeader } from "../../../src/election/leader_retrieval.ts";

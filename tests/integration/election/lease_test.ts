@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, type Watcher, type ZooKeeper } from "zookeeper";
+import { connect, type Watcher, type ZooKeeper } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError, joinPath, ZooKeeper } from "zookeeper";
+import { isZkError, joinPath, ZooKeeper } from "#zookeeper";
 import { LeadershipLostError } from "../../../src/election/leadership.ts";
 import { until } from "../../support/until.ts";
 import {

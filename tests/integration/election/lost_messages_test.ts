@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError } from "zookeeper";
+import { isZkError } from "#zookeeper";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { errorOf, layout, loss, TestElection } from "./test_election.ts";

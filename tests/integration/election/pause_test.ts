@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL, parentPath, retryOnConnectionLoss } from "zookeeper";
+import { OPEN_ACL, parentPath, retryOnConnectionLoss } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import type { Pause } from "../../../src/election/pause.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath, OPEN_ACL } from "zookeeper";
+import { joinPath, OPEN_ACL } from "#zookeeper";
 import { RANKS } from "../../../src/election/fitness.ts";
 import { campaign } from "../../../src/election/campaign.ts";
 import { NO_MOVES, writeMoves } from "../../../src/election/move_record.ts";

@@ -1,6 +1,6 @@
 /** A standby that changes its rank or place is registered, but missing from the queue for a moment. */
 import assert from "node:assert/strict";
-import { OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { OPEN_ACL, type ZooKeeper } from "#zookeeper";
 import { joinLatch } from "../../../src/election/latch.ts";
 import { enterMaintenance, type EnterOptions } from "../../../src/election/maintenance_change.ts";
 import { checkSwitchover } from "../../../src/switchover/target_check.ts";

@@ -6,7 +6,7 @@ import { ElectionReader } from "../../../src/diagnosis/collect/election_reader.t
 import { until } from "../../support/until.ts";
 import { type Candidate, layout, LIMIT_MS, type TestElection } from "./test_election.ts";
 import { LeadershipLog } from "./leadership_log.ts";
-import { OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { OPEN_ACL, type ZooKeeper } from "#zookeeper";
 
 /** Ways in which a test master can misbehave. */
 export interface MasterFaults {

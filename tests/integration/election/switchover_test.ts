@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { joinPath, type ZooKeeper } from "zookeeper";
+import { joinPath, type ZooKeeper } from "#zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { until } from "../../support/until.ts";

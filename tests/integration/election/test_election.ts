@@ -1,4 +1,4 @@
-import { connect, isZkError, joinPath, type ZooKeeper } from "zookeeper";
+import { connect, isZkError, joinPath, type ZooKeeper } from "#zookeeper";
 import { campaign } from "../../../src/election/campaign.ts";
 import { Heartbeat } from "../../../src/election/heartbeat.ts";
 import { latchQueue } from "../../../src/election/latch_order.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, OPEN_ACL, parentPath, type ZooKeeper } from "zookeeper";
+import { connect, OPEN_ACL, parentPath, type ZooKeeper } from "#zookeeper";
 import { runTogether } from "../../../src/base/async/run_together.ts";
 import { SILENT_LOGGER as logger } from "../../../src/base/log/logger.ts";
 import { evictLostLeaders } from "../../../src/flink/jobmanager_eviction.ts";

@@ -1,4 +1,4 @@
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { followLeader } from "../../../src/election/leader_retrieval.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";

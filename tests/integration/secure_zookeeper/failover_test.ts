@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { closeSession, parseConnectString } from "zookeeper";
+import { closeSession, parseConnectString } from "#zookeeper";
 import { accessOptions } from "../../../src/zookeeper/access/options.ts";
 import { EPHEMERAL_PROGRAM } from "../../support/ephemeral_nodes.ts";
 import { RawZooKeeper } from "../../support/raw_zookeeper.ts";

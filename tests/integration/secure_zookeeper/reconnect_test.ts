@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, CREATOR_ACL, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { connect, CREATOR_ACL, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { digestServer } from "../../../src/auth/sasl/digest_md5.ts";
 import { accessOptions } from "../../../src/zookeeper/access/options.ts";
 import { EmbeddedServer } from "../../support/embedded_server.ts";

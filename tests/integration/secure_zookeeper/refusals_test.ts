@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL } from "zookeeper";
+import { CREATOR_ACL } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { isStateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import type { StandbyFiles } from "../../../src/state/status.ts";
 import { Disks } from "../../../src/state/files/disk.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, CREATOR_ACL, digestAuthentication } from "zookeeper";
+import { connect, CREATOR_ACL, digestAuthentication } from "#zookeeper";
 import { checkState } from "../../../src/state/check.ts";
 import { isStateError } from "../../../src/state/errors.ts";
 import { MemoryStorage } from "../../support/memory_storage.ts";

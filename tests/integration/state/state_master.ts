@@ -1,4 +1,4 @@
-import { type Acl, connect, digestAuthentication, OPEN_ACL, type ZooKeeper } from "zookeeper";
+import { type Acl, connect, digestAuthentication, OPEN_ACL, type ZooKeeper } from "#zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { StateStore } from "../../../src/state/state_store.ts";
 import type { Storage } from "../../../src/state/storage/storage.ts";

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
-import { OPEN_ACL, ZkError } from "zookeeper";
+import { OPEN_ACL, ZkError } from "#zookeeper";
 import { moveState } from "../../../src/state/move.ts";
 import { StateReader } from "../../../src/state/state_reader.ts";
 import { ZooKeeperStorage } from "../../../src/state/zookeeper_storage.ts";

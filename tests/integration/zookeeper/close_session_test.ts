@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { closeSession, parseConnectString } from "zookeeper";
+import { closeSession, parseConnectString } from "#zookeeper";
 import { RawZooKeeper } from "../../support/raw_zookeeper.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { testTimeout } from "../../support/test_timeout.ts";

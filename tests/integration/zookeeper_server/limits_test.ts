@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, isZkError } from "zookeeper";
+import { connect, isZkError } from "#zookeeper";
 import { ErrorCode, OpCode, SpecialXid } from "../../../src/zookeeper/wire/constants.ts";
 import {
   addWatchRequest,

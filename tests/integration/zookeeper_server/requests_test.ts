@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, digestAuthentication } from "zookeeper";
+import { connect, digestAuthentication } from "#zookeeper";
 import { ErrorCode, OpCode } from "../../../src/zookeeper/wire/constants.ts";
 import type { JuteWriter } from "../../../src/zookeeper/wire/jute_writer.ts";
 import { pathWatchRequest } from "../../../src/zookeeper/wire/records.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { mkdtemp, rm } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { until } from "../../support/until.ts";
 import { LockProgram, type LockProgramOptions, type Victim } from "./lock_program.ts";
 

@@ -4,7 +4,7 @@
  * ROUNDS sets the number of faults, SEED their order, and MASTERD_BIN selects a built binary.
  */
 import assert from "node:assert/strict";
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import { delay } from "../../../src/base/async/delay.ts";

@@ -3,7 +3,7 @@
  * instead of the relay of `masterd run`.
  */
 import assert from "node:assert/strict";
-import { connect } from "zookeeper";
+import { connect } from "#zookeeper";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { curatorLock, LockProgram } from "./lock_program.ts";

@@ -3,7 +3,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { connect, type ZooKeeper } from "zookeeper";
+import { connect, type ZooKeeper } from "#zookeeper";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { sourceScript } from "../../support/hosts/installation.ts";

@@ -8,7 +8,7 @@ import {
   validatePath,
   ZkError,
   type ZkErrorCode,
-} from "zookeeper";
+} from "#zookeeper";
 
 /** A node with its ZooKeeper metadata. */
 export interface FakeNode {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import { createLogger } from "../../../src/base/log/logger.ts";
 import { isStateError, type StateError, type StateErrorKind } from "../../../src/state/errors.ts";
 import { StateStore, type StateStoreOptions } from "../../../src/state/state_store.ts";

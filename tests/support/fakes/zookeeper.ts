@@ -12,7 +12,7 @@ import {
   ZkError,
   type ZkErrorCode,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import { abortable } from "../../../src/base/async/abortable.ts";
 import { childrenOf, FakeEnsemble, type FakeTree, statOf } from "./ensemble.ts";
 

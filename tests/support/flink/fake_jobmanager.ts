@@ -13,7 +13,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { setTimeout as sleep } from "node:timers/promises";
-import { connect, parentPath, retryOnConnectionLoss } from "zookeeper";
+import { connect, parentPath, retryOnConnectionLoss } from "#zookeeper";
 import { latchQueue } from "../../../src/election/latch_order.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { encodeLeaderInformation } from "../../../src/election/leader_format.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, RefusedError, type ZooKeeper } from "zookeeper";
+import { connect, RefusedError, type ZooKeeper } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import type { ZooKeeperConfiguration } from "../../../src/config/configuration.ts";
 import { clientOptions } from "../../../src/coordination/zookeeper_access.ts";

@@ -3,7 +3,7 @@ import { JuteReader } from "../../../src/zookeeper/wire/jute_reader.ts";
 import { JuteWriter } from "../../../src/zookeeper/wire/jute_writer.ts";
 import { type Operation, operations } from "../../../src/zookeeper/wire/operations.ts";
 import * as records from "../../../src/zookeeper/wire/records.ts";
-import { isZkError, type ZkErrorCode } from "zookeeper";
+import { isZkError, type ZkErrorCode } from "#zookeeper";
 import { frameOf } from "./bytes.ts";
 
 /** A request as decoded by a server. */

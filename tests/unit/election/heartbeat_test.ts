@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL, ZkError, type ZkErrorCode } from "zookeeper";
+import { CREATOR_ACL, ZkError, type ZkErrorCode } from "#zookeeper";
 import { Heartbeat, type HeartbeatObserver } from "../../../src/election/heartbeat.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError, OPEN_ACL, parentPath } from "zookeeper";
+import { isZkError, OPEN_ACL, parentPath } from "#zookeeper";
 import type { PastLeadership } from "../../../src/election/history.ts";
 import {
   changeHistory,

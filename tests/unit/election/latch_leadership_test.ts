@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { SessionState } from "zookeeper";
+import type { SessionState } from "#zookeeper";
 import { LatchNodeGoneError } from "../../../src/election/latch.ts";
 import { aborted } from "../../../src/base/async/abortable.ts";
 import { candidate, CONNECTED, leader, NODE, SESSION_ID, SUSPENDED } from "./leadership_fakes.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL, parentPath } from "zookeeper";
+import { CREATOR_ACL, parentPath } from "#zookeeper";
 import {
   joinLatch,
   LatchNodeGoneError,

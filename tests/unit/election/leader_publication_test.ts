@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL, parentPath, TransactionError, type TransactionStep } from "zookeeper";
+import { OPEN_ACL, parentPath, TransactionError, type TransactionStep } from "#zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import {
   isPublished,

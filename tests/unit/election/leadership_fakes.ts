@@ -1,4 +1,4 @@
-import { OPEN_ACL, ZkError, type ZkErrorCode } from "zookeeper";
+import { OPEN_ACL, ZkError, type ZkErrorCode } from "#zookeeper";
 import type { HeldLatch } from "../../../src/election/heartbeat.ts";
 import { LatchLeadership } from "../../../src/election/latch_leadership.ts";
 import { electionLayout } from "../../../src/election/layout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL, type NodeData, type Stat, ZkError } from "zookeeper";
+import { CREATOR_ACL, type NodeData, type Stat, ZkError } from "#zookeeper";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { decodePause, encodePause, readPausedLeader } from "../../../src/election/pause.ts";
 import { pauseFailovers, resumeFailovers } from "../../../src/election/pause_failovers.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { NodeData } from "zookeeper";
+import type { NodeData } from "#zookeeper";
 import {
   decodeMaintenance,
   encodeMaintenance,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { aborted } from "../../../src/base/async/abortable.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
 import { FakeZooKeeper } from "../../support/fakes/zookeeper.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { aborted } from "../../../src/base/async/abortable.ts";
 import type { Defect } from "../../../src/election/fitness.ts";
 import { MasterRole } from "../../../src/master/role.ts";

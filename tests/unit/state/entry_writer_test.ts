@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL } from "zookeeper";
+import { CREATOR_ACL } from "#zookeeper";
 import { isStateError } from "../../../src/state/errors.ts";
 import { nextTurn } from "../../support/event_loop.ts";
 import {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { type TransactionStep, ZkError } from "zookeeper";
+import { type TransactionStep, ZkError } from "#zookeeper";
 import { type Fence, type Outcome, writeFenced } from "../../../src/state/fence.ts";
 import { FakeEnsemble } from "../../support/fakes/ensemble.ts";
 import { type FakeFault, FakeZooKeeper } from "../../support/fakes/zookeeper.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { TransactionError } from "zookeeper";
+import { TransactionError } from "#zookeeper";
 import { nextTurn } from "../../support/event_loop.ts";
 import {
   bytesOf,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { CREATOR_ACL } from "zookeeper";
+import { CREATOR_ACL } from "#zookeeper";
 import { StateDirectory } from "../../../src/state/state_directory.ts";
 import { blobDirectory, encodeIdentity, newIdentity } from "../../../src/state/identity.ts";
 import { until } from "../../support/until.ts";

@@ -5,7 +5,7 @@ import { dirname, join, normalize } from "node:path";
 const ROOT = new URL("../../..", import.meta.url).pathname;
 // Code that is loaded on demand may import its loader.
 const STATIC_IMPORT = /^(?:import|export)\b[^;]*?\bfrom "(\.[^"]+\.ts)";/gms;
-const ANY_IMPORT = /\b(?:from |import |import\(\s*)"(\.[^"]+|zookeeper)"/g;
+const ANY_IMPORT = /\b(?:from |import |import\(\s*)"(\.[^"]+|#zookeeper)"/g;
 
 /** The files that each file of src imports. */
 async function importGraph(pattern: RegExp): Promise<Map<string, string[]>> {
@@ -16,7 +16,7 @@ async function importGraph(pattern: RegExp): Promise<Map<string, string[]>> {
     const source = await readFile(join(ROOT, file), "utf8");
     const imports = source.matchAll(pattern);
     const resolve = (path: string) =>
-      path === "zookeeper" ? "src/zookeeper/mod.ts" : normalize(join(dirname(file), path));
+      path === "#zookeeper" ? "src/zookeeper/mod.ts" : normalize(join(dirname(file), path));
     graph.set(file, [...imports].map(([, path]) => resolve(path!)));
   }
   return graph;

@@ -12,7 +12,7 @@ const ALLOWED: readonly (readonly [file: string, specifier: string])[] = [
   ["src/base/version.ts", "../../deno.json"],
   ["src/config/syntax/flink_conf.ts", "yaml"],
   ["src/zookeeper/client/session.ts", "../wire/records.ts"],
-  ["src/election/latch.ts", "zookeeper"],
+  ["src/election/latch.ts", "#zookeeper"],
   ["src/coordination/open.ts", "../config/configuration.ts"],
   ["src/master/master.ts", "../election/latch.ts"],
   ["main.ts", "./src/cli/run.ts"],
@@ -22,7 +22,8 @@ const ALLOWED: readonly (readonly [file: string, specifier: string])[] = [
 
 const REFUSED: readonly (readonly [file: string, specifier: string, message: RegExp])[] = [
   ["src/config/keys.ts", "../api/status.ts", /config may not import api/],
-  ["src/net/connect.ts", "zookeeper", /net may not import zookeeper/],
+  ["src/net/connect.ts", "#zookeeper", /net may not import zookeeper/],
+  ["src/election/latch.ts", "zookeeper", /Package zookeeper is not one of/],
   ["src/base/async/delay.ts", "../../os/libc.ts", /base may not import os/],
   ["src/supervisor/guard/guard.ts", "../../config/keys.ts", /supervisor may not import config/],
   ["src/base/version.ts", "../../tests/support/until.ts", /base may not import tests/],

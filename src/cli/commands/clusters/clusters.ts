@@ -1,4 +1,4 @@
-import { retryOnConnectionLoss } from "zookeeper";
+import { retryOnConnectionLoss } from "#zookeeper";
 import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../../../config/configuration.ts";
 import { clusterId, findClusters } from "../../../diagnosis/listing/find_clusters.ts";

@@ -1,4 +1,4 @@
-import { isZkError, resolveHost, statIfAllowed, type ZooKeeper } from "zookeeper";
+import { isZkError, resolveHost, statIfAllowed, type ZooKeeper } from "#zookeeper";
 import { WebClient } from "../../../api/client/web_client.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";

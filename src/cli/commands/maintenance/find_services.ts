@@ -1,4 +1,4 @@
-import { parentPath, retryOnConnectionLoss, type ZooKeeper } from "zookeeper";
+import { parentPath, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../../base/async/abortable.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { printable } from "../../../base/text/printable.ts";

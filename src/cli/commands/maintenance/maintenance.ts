@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { isTimeoutError } from "../../../base/async/abortable.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { switchoverTimeoutMs } from "../../../config/sections/leader_command.ts";

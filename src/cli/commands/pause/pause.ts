@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { nodeAcl } from "../../../coordination/zookeeper_access.ts";

@@ -1,4 +1,4 @@
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { markOperation } from "../../../coordination/planned_operation.ts";
 import { isTimeoutError } from "../../../base/async/abortable.ts";

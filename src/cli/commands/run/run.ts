@@ -1,5 +1,5 @@
 import { resolve } from "node:path";
-import { parseConnectString } from "zookeeper";
+import { parseConnectString } from "#zookeeper";
 import { EXIT_NO_PROGRAM } from "../../../base/exit_codes.ts";
 import { abandonAfter } from "../../../base/async/abortable.ts";
 import { ConfigError, formatProblem } from "../../../base/config_error.ts";

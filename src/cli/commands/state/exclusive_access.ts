@@ -1,4 +1,4 @@
-import { joinPath, type ZooKeeper } from "zookeeper";
+import { joinPath, type ZooKeeper } from "#zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { readRecord } from "../../../election/failsafe/record.ts";

@@ -4,7 +4,7 @@ import {
   type SessionState,
   ZkError,
   type ZooKeeper,
-} from "zookeeper";
+} from "#zookeeper";
 import type { Configuration } from "../../../config/configuration.ts";
 import { openClusterStorage } from "../../../master/state/open_state.ts";
 import { electionLayout } from "../../../election/layout.ts";

@@ -1,5 +1,5 @@
 /** The repairs that findings advise. Hosts have no zkCli.sh, and those with the embedded server not even Java. */
-import { type Acl, joinPath, orGone, parseConnectString, type ZooKeeper } from "zookeeper";
+import { type Acl, joinPath, orGone, parseConnectString, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../../base/async/abortable.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";

@@ -1,4 +1,4 @@
-import { parentPath, type ZooKeeper } from "zookeeper";
+import { parentPath, type ZooKeeper } from "#zookeeper";
 import { encodeLeaderInformation } from "../../../../src/election/leader_format.ts";
 import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";

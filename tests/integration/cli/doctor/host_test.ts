@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, parentPath } from "zookeeper";
+import { connect, parentPath } from "#zookeeper";
 import { encodeIdentity } from "../../../../src/state/identity.ts";
 import { stateLayout } from "../../../../src/state/layout.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, joinPath } from "zookeeper";
+import { connect, joinPath } from "#zookeeper";
 import { encodeLeaderInformation } from "../../../../src/election/leader_format.ts";
 import { candidatePrefix } from "../../../../src/election/latch_order.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";

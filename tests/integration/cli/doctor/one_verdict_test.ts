@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { ZooKeeper } from "zookeeper";
+import type { ZooKeeper } from "#zookeeper";
 import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
 import { candidatePrefix } from "../../../../src/election/latch_order.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, Permission } from "zookeeper";
+import { connect, Permission } from "#zookeeper";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import { SHORT_SESSION_MS } from "../../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { isZkError } from "zookeeper";
+import { isZkError } from "#zookeeper";
 import { findClusters } from "../../../../src/diagnosis/listing/find_clusters.ts";
 import { FakeZooKeeper } from "../../../support/fakes/zookeeper.ts";
 import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import { decodeHold, encodeReady } from "../../../../src/election/switchover/documents.ts";
 import { PlannedMove } from "../../../../src/election/switchover/planned_move.ts";
 import { FakeEnsemble } from "../../../support/fakes/ensemble.ts";

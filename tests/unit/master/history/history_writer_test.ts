@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "zookeeper";
+import { OPEN_ACL } from "#zookeeper";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import type {
   LeaderInformation,

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { connect, ErrorCode, RefusedError } from "zookeeper";
+import { connect, ErrorCode, RefusedError } from "#zookeeper";
 import { Admission } from "../../../../src/zookeeper/client/admission.ts";
 import { SpecialXid } from "../../../../src/zookeeper/wire/constants.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
