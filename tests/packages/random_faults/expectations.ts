@@ -4,7 +4,7 @@ import { type Cluster, within } from "./cluster.ts";
 import { isLeader } from "./observers.ts";
 import { switchOver } from "./operations.ts";
 import { serverMode } from "./server_mode.ts";
-import { BARS, canServe, FAULTS, has, HOST_FAULTS, hostsUp } from "./situation.ts";
+import { BARS, canServe, FAULTS, has, HOST_FAULTS, hostsUp, type Situation } from "./situation.ts";
 
 /** Waits until a leader serves the client, if that is possible and safe. */
 export async function expectService(cluster: Cluster): Promise<void> {
@@ -31,7 +31,10 @@ export async function expectService(cluster: Cluster): Promise<void> {
 }
 
 /** Whether the leader stays because it cannot unmount. Unless its command is ready, the status must say so. */
-async function protectsMount(cluster: Cluster, since: number): Promise<boolean> {
+export async function protectsMount(
+  cluster: Situation & Pick<Cluster, "record">,
+  since: number,
+): Promise<boolean> {
   const { record } = cluster;
   const host = record.last("mounts")?.hosts.at(-1);
   if (host === undefined || !has(cluster, ["failing_hook"], host)) return false;

@@ -147,3 +147,8 @@ Deno.test("loadModuleFactory() refuses imports that the compiled program cannot 
   const services = await open(factoryThatReturns("{ campaign() {}, followLeader() {} }"), true);
   await services[Symbol.asyncDispose]();
 });
+
+Deno.test("A factory module can import the client as zookeeper", async () => {
+  const { connect } = await import(moduleOf('export { connect } from "zookeeper";'));
+  assert.equal(connect, (await import("#zookeeper")).connect);
+});

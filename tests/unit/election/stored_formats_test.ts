@@ -87,6 +87,14 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     encodeRecord({ action: "restart", sessions: [], isForced: false, skipsValidation: true }),
     '{"format":1,"action":"restart","sessions":[],"isForced":false,"skipsValidation":true}',
   ],
+  "request to read the last save": [
+    encodeRecord({ action: "read-save", sessions: ["17"], isForced: false }),
+    '{"format":1,"action":"read-save","sessions":["17"],"isForced":false}',
+  ],
+  "master that can read the last save": [
+    encodeRecord({ hasCommand: true, readsSave: true, replies: [] }),
+    '{"format":1,"hasCommand":true,"readsSave":true,"replies":[]}',
+  ],
   "reply with output": [
     encodeRecord({
       hasCommand: true,
