@@ -29,6 +29,8 @@ export interface CommandContext {
   readonly package?: InstalledPackage;
   /** Set if the command acts on a real Flink. */
   readonly flink?: FlinkInstallation;
+  /** Set by a command that consists of others: they do not report the steps that succeed. */
+  readonly isBrief?: boolean;
   readonly input: ByteInput;
   readonly output: ByteOutput;
   /** Standard error, if it is a terminal. */

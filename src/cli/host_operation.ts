@@ -49,6 +49,7 @@ export async function runOperation(
         print: aboveLine(context.print),
         printError: aboveLine(context.printError),
         progress: (text) => line.show(text),
+        isBrief: context.isBrief,
       },
       signal,
     });

@@ -11,6 +11,8 @@ export interface Output {
   printError(line: string): void;
   /** Shows a line on a terminal until the next output. An empty text removes it. */
   progress(text: string): void;
+  /** Whether to omit the starts, stops and tables of hosts that have succeeded. */
+  readonly isBrief?: boolean;
 }
 
 /** The work on one host. Lines that it prints get the name of the host as a prefix. */
@@ -36,6 +38,9 @@ interface Call {
   state: "not begun" | "running" | "done";
   failure?: HostFailure;
 }
+
+/** What the scripts of all versions print when nothing is unusual. */
+const ROUTINE = /^(Starting|Stopping) \w+ daemon |^\[INFO\] /;
 
 /** The calls of hosts in one operation, and the first failure of each host. */
 export class HostCalls {
@@ -68,8 +73,10 @@ export class HostCalls {
     await this.forEach(hosts, async (host, output) => {
       const { failure } = await runShell(host, scriptOf(byHost.get(host.key)!), {
         ssh: this.#ssh,
-        onLine: (line, stream) =>
-          stream === "output" ? output.print(line) : output.printError(line),
+        onLine: (line, stream) => {
+          if (stream !== "output") output.printError(line);
+          else if (!this.#output.isBrief || !ROUTINE.test(line)) output.print(line);
+        },
         signal: this.#signal,
       });
       return failure;
@@ -114,6 +121,7 @@ export class HostCalls {
 
   /** Prints the table of hosts and results, unless only the local host was called and succeeded. */
   printSummary(describe = (_host: Host, failure?: HostFailure) => failure?.reason ?? "ok"): void {
+    if (this.#output.isBrief && this.#exitCode === 0) return;
     const results = [...this.#results.values()];
     if (results.every(({ host, failure }) => host.isLocal && failure === undefined)) return;
     const rows = results.map(({ host, failure }) => [host.name, describe(host, failure)] as const);
@@ -141,6 +149,19 @@ export class HostCalls {
     };
     this.record(host, state === "done" ? failure : unfinished);
   }
+}
+
+/** A line about a host, without its name. */
+export interface HostNote {
+  readonly host: Host;
+  readonly text: string;
+}
+
+/** Each text once, after the names of all hosts that have it. */
+export function mergeNotes(notes: readonly HostNote[]): string[] {
+  return [...Map.groupBy(notes, ({ text }) => text)].map(([text, same]) =>
+    `${[...new Set(same.map(({ host }) => host.name))].join(", ")}: ${text}`
+  );
 }
 
 /** Runs one command, and prints its output. */

@@ -59,7 +59,7 @@ Deno.test({
     const { lines, errors } = await inHome(
       "./masterd init host1 host2 host3 --command 'sleep 600'",
     );
-    assert.match(errors, /^host2: note: its own name resolves to 127\.0\.1\.1/m);
+    assert.match(errors, /\bhost2[\w, ]*: note: its own name resolves to 127\.0\.1\.1/m);
     assert.match(lines.at(-1)!, /^Next: \.\/masterd (start-cluster --wait|install-units)$/);
     await inHome("bin/start-cluster.sh --wait=120");
     // A server that announces 127.0.1.1 cannot join after those with higher IDs.

@@ -34,7 +34,10 @@ on 2 "systemctl is-active nginx && systemctl stop nginx"
 run test ! -e conf/flink-conf.yaml
 echo "ok: init refuses unsafe units, and changes nothing"
 
-run "${INIT} --unit nginx --virtual-ip ${ADDRESS}/24 ${FAILOVER_MS:+--failover-time ${FAILOVER_MS}ms}; ./masterd install-units"
+output="$(run "${INIT} --unit nginx --virtual-ip ${ADDRESS}/24 ${FAILOVER_MS:+--failover-time ${FAILOVER_MS}ms}; ./masterd install-units" 2>&1 || echo failed)"
+echo "${output}"
+(($(wc -l <<<"${output}") <= 14))
+[[ "${output}" == "host1, host2, host3: ok"*"host1, host2, host3: enabled system units for root"*"The service is up"*"Next: ./masterd status" ]]
 is_served
 run ./masterd switchover --to host1:8081
 on 2 "systemctl restart nginx && ! systemctl is-active nginx"

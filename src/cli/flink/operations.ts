@@ -1,4 +1,5 @@
 import { ConfigError, formatProblem, type Problem } from "../../base/config_error.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { openOperation } from "../../coordination/planned_operation.ts";
 import { flinkNotifyPath } from "../../election/layout.ts";
 import { isSameName } from "../../diagnosis/text.ts";
@@ -31,7 +32,7 @@ import { rejectScriptSettings } from "../commands/cluster_control/cluster_contro
 import { requestOf, requireDrillAllowed } from "../commands/drill/drill.ts";
 import { targetOf } from "../commands/switchover/switchover.ts";
 import { DrillReport } from "../commands/drill/report.ts";
-import { postponeRestart, unitOptions } from "../commands/units/units.ts";
+import { postponeRestart, reportInstalled, unitOptions } from "../commands/units/units.ts";
 import { UsageError } from "../errors.ts";
 import { EXIT_FAILED, EXIT_NOT_COMPLETED, EXIT_OK } from "../../base/exit_codes.ts";
 import { runOperation } from "../host_operation.ts";
@@ -140,7 +141,8 @@ export function checkedArguments(operands: readonly string[]): readonly string[]
 }
 
 /** Installs the units, starts Flink, and moves running daemons into their units. */
-export async function install(context: CommandContext): Promise<number> {
+export async function install(caller: CommandContext): Promise<number> {
+  const context = { ...caller, isBrief: true };
   const flink = context.flink!;
   const options = unitOptions(context);
   if (applicationArguments(context) && context.options.flag("local")) {
@@ -171,9 +173,14 @@ export async function install(context: CommandContext): Promise<number> {
     if (servers.length > 0) return await moveQuorumIntoUnits(context, operation.signal);
     return startsQuorum ? await startQuorum(context) : EXIT_OK;
   }) || await startCluster(context, () => Promise.resolve());
-  if (code !== EXIT_OK || pending.length === 0) return code;
-  if (flink.jobManagers.length < 2) return postponeRestart("the running daemons", context);
-  return await restartAll(context);
+  if (code !== EXIT_OK) return code;
+  const takeOver = () =>
+    flink.jobManagers.length < 2
+      ? postponeRestart("the running daemons", context)
+      : restartAll(context);
+  const program = context.package ? "masterd" : quoted(context.programFile ?? "masterd");
+  return (pending.length > 0 ? await takeOver() : EXIT_OK) ||
+    reportInstalled(`${program} status --flink ${quoted(flink.homeDir)}`, context);
 }
 
 /** Removes the units of all hosts, or of this one. */

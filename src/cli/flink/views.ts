@@ -58,8 +58,9 @@ export async function showStatus(
   if (options.flag("json")) context.print(toJson(snapshot, findings));
   else if (options.flag("roles")) context.print(roleLines(snapshot));
   else {
-    context.print(`${serviceLine(snapshot, style)}\n\n${tables(snapshot, style)}`);
-    if (isWell(findings)) context.print(`\n${findings[0]!.sentence}`);
+    const isBrief = context.isBrief && isWell(findings);
+    context.print(serviceLine(snapshot, style) + (isBrief ? "" : `\n\n${tables(snapshot, style)}`));
+    if (isWell(findings)) context.print(`${isBrief ? "" : "\n"}${findings[0]!.sentence}`);
     else if (isStart) context.printError(findingLines(findings, style).join("\n"));
     else for (const { sentence } of findings) context.printError(`masterd: ${sentence}`);
     for (const note of serverNotes(snapshot)) context.printError(`masterd: note: ${note}`);

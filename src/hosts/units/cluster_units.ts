@@ -1,6 +1,6 @@
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
-import { HostCalls } from "../host_calls.ts";
+import { HostCalls, type HostNote, mergeNotes } from "../host_calls.ts";
 import { masterdCommand, type Operation } from "../installation.ts";
 import { runShell } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
@@ -22,20 +22,39 @@ async function changeUnits(
   const { listHosts, installation, commandOf = masterdCommand } = operation;
   const calls = new HostCalls(operation);
   const pending: string[] = [];
-  await calls.forEach(await listHosts(), async (host, output) => {
+  const hosts = await listHosts();
+  const notes: Record<"print" | "printError", HostNote[]> = { print: [], printError: [] };
+  const printNotes = (): void => {
+    for (const method of ["print", "printError"] as const) {
+      const sorted = notes[method].toSorted((a, b) =>
+        hosts.indexOf(a.host) - hosts.indexOf(b.host)
+      );
+      for (const line of mergeNotes(sorted)) operation.output[method](line);
+    }
+  };
+  await calls.forEach(hosts, async (host, output) => {
     const name = host.isLocal ? "" : `export MASTERD_DAEMON_HOST=${quoted(host.name)}; `;
     const script = name + commandOf([...args, "--local"], installation);
     const { failure } = await runShell(host, script, {
       ...operation,
       onLine(line, stream) {
         if (line.endsWith(NEEDS_RESTART)) pending.push(line.split(" ")[0]!);
-        output[stream === "output" ? "print" : "printError"](line);
+        const method = stream === "output" ? "print" : "printError";
+        const isNote = stream === "output" || /^(\[WARN\]|masterd: warning:)/.test(line);
+        if (!operation.output.isBrief || !isNote) output[method](line);
+        else if (!line.endsWith(NEEDS_RESTART)) notes[method].push({ host, text: inCommon(line) });
       },
     });
     return failure;
-  });
+  }).finally(printNotes);
   if (calls.exitCode !== 0) calls.printSummary();
   return { exitCode: calls.exitCode, pending };
+}
+
+/** Removes from a line of `install-units --local` what differs from host to host. */
+function inCommon(line: string): string {
+  return line.replace(/^Enabled the (\w+) unit \S+ for (\S+) on \S+$/, "enabled $1 units for $2")
+    .replace(/^On \S+, (.*)\.$/, "$1");
 }
 
 /** Installs the units on all hosts, and returns those whose daemons need a restart. */

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { localHost } from "../../../src/hosts/host.ts";
-import { HostCalls } from "../../../src/hosts/host_calls.ts";
+import { HostCalls, mergeNotes } from "../../../src/hosts/host_calls.ts";
 import { until } from "../../support/until.ts";
 import { RecordedOutput, remote, SSH } from "./example_hosts.ts";
 
@@ -43,4 +43,25 @@ Deno.test("HostCalls runs all commands of a host, and keeps the first failure", 
   await calls.run([{ host: localHost(), command: "true" }]);
   assert.deepEqual(output.lines, ["once", "last"]);
   assert.equal(calls.failureOf(localHost())?.exitCode, 3);
+});
+
+Deno.test("HostCalls with brief output omits routine lines, but nothing unusual", async () => {
+  const { calls, output } = hostCalls();
+  Object.assign(output, { isBrief: true });
+  const command = "echo Stopping zookeeper daemon on host a.; echo Killing it.";
+  await calls.run([{ host: localHost(), command }]);
+  calls.record(remote("a"));
+  calls.printSummary();
+  assert.deepEqual([output.lines, output.errors], [["Killing it."], []]);
+  calls.record(remote("b"), { exitCode: 1, reason: "failed" });
+  calls.printSummary();
+  assert.match(output.errors.at(-1)!, /^b +failed$/);
+});
+
+Deno.test("mergeNotes() has each text once, with all its hosts", () => {
+  const notes = [..."aabcdef"].map((name) => ({
+    host: remote(name),
+    text: name === "b" ? "late" : "ok",
+  }));
+  assert.deepEqual(mergeNotes(notes), ["a, c, d, e, f: ok", "b: late"]);
 });

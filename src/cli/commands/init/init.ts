@@ -13,7 +13,7 @@ import { describeTiming, MIN_FAILOVER_MS } from "../../../hosts/init/timing.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { createConfFromExample } from "../../../hosts/example_conf.ts";
-import { HostCalls } from "../../../hosts/host_calls.ts";
+import { HostCalls, type HostNote, mergeNotes } from "../../../hosts/host_calls.ts";
 import {
   compareFiles,
   type GeneratedFile,
@@ -41,12 +41,12 @@ import {
 import { tokenFile, tokenSettings } from "../../../hosts/init/tokens.ts";
 import { checkVirtualIps } from "../../../hosts/init/virtual_ip_checks.ts";
 import type { Operation } from "../../../hosts/installation.ts";
-import { quoted } from "../../../base/text/shell_word.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { type Directories, findDirectories } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { parseHostOperand, runOperation } from "../../host_operation.ts";
+import { invocation, usesPackageUser } from "../../invocation.ts";
 import { completeInstallation } from "../../single_binary.ts";
 import { SYSTEM } from "../../../os/own_program.ts";
 import type { Options } from "../../options.ts";
@@ -117,10 +117,7 @@ export async function init(context: CommandContext): Promise<number> {
     await completeInstallation(context, { isNew: true });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
-    const names = listed(changed.map(({ name }) => name));
-    context.print(
-      changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
-    );
+
     const { sessionTimeoutMs, toleratedMs } = timingOf(planned);
     // A file that the user has edited may have another timing.
     if (
@@ -139,7 +136,15 @@ export async function init(context: CommandContext): Promise<number> {
       );
     }
     reportServers(needs, request, context);
-    if (!request.omitsWorkers) context.print(workersNote(configuration));
+    if (!request.omitsWorkers && !configuration.taskmanager.command) {
+      context.print(
+        "Workers are optional, and can run a second command (--worker-command); --no-workers omits them.",
+      );
+    }
+    const names = listed(changed.map(({ name }) => name));
+    context.print(
+      changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
+    );
     // start-cluster.sh copies the configuration only to hosts without an installation.
     const installed = inspected?.filter(({ isInstalled }) => isInstalled || context.package) ??
       needs;
@@ -293,7 +298,7 @@ async function checkHosts(
   });
   const inspected = hosts.flatMap((host) => results.get(host) ?? []);
   const connections = await tryRoutes(routesOf(inspected), { ssh, signal });
-  let errors = 0;
+  const fit: HostNote[] = [], notes: HostNote[] = [], errors: string[] = [];
   for (const host of hosts) {
     const failure = calls.failureOf(host);
     const findings = failure ? [accessFinding(host, failure)] : [
@@ -302,17 +307,19 @@ async function checkHosts(
       // A host that was not inspected may be the leader.
       ...inspected.length === hosts.length ? checkVirtualIps(results.get(host)!, inspected) : [],
     ];
-    const count = findings.filter(({ severity }) => severity === "critical").length;
-    if (count === 0) output.print(`${host.name}: ok`);
+    if (findings.every(({ severity }) => severity !== "critical")) fit.push({ host, text: "ok" });
     for (const finding of findings) {
-      output.printError(`${host.name}: ${formatFinding(finding)}`);
+      const text = formatFinding(finding);
+      if (finding.severity === "critical") errors.push(`${host.name}: ${text}`);
+      else notes.push({ host, text });
     }
-    errors += count;
   }
-  if (errors === 0) return inspected;
+  for (const line of mergeNotes(fit)) output.print(line);
+  for (const line of [...mergeNotes(notes), ...errors]) output.printError(line);
+  if (errors.length === 0) return inspected;
   throw new OperationError(
     `Nothing was written. Fix the ${
-      counted(errors, "error")
+      counted(errors.length, "error")
     } above and repeat the command, or add --skip-checks.`,
   );
 }
@@ -333,8 +340,10 @@ async function warnOfChanges(
         "and its ZooKeeper servers before the next step: leases are unsafe while servers have longer ticks than masters",
     );
   }
-  const oldUrl = old.configuration.highAvailability.storageDir?.url;
-  if (oldUrl === undefined || oldUrl === storageDir?.url) return;
+  const { url: oldUrl, scheme, path = "" } = old.configuration.highAvailability.storageDir ?? {};
+  // A package comes with the example configuration, which may never have run.
+  const isUnused = !old.configuration.isManaged && scheme === "file" && !existsSync(path);
+  if (oldUrl === undefined || oldUrl === storageDir?.url || isUnused) return;
   context.printError(
     `warning: the storage changes from ${oldUrl}; if it contains entries, keep it with --storage-dir, ` +
       "or move them with `masterd state move`",
@@ -358,36 +367,12 @@ function reportServers(
   );
 }
 
-function workersNote({ taskmanager }: Configuration): string {
-  return taskmanager.command
-    ? "Masters elect the leader. Workers follow it, and run the worker command on all their hosts."
-    : "Masters elect the leader, which runs your command. Workers are optional: they follow the leader\n" +
-      "and can run a second command on every host (--worker-command). --no-workers omits them.";
-}
-
-function usesPackageUser(directories: Directories): boolean {
-  return directories.package?.kind === "system" && directories.confDir === SYSTEM.confDir;
-}
-
 function printNextStep(
   place: Directories & { needsDeployment: boolean; runsUnits: boolean; hasSystemd: boolean },
-  { workingDirectory, print, isSingleBinary, programFile }: CommandContext,
+  context: CommandContext,
 ): void {
-  const { confDir, homeDir } = place;
-  const isDefault = place.package
-    ? usesPackageUser(place) || confDir === join(workingDirectory, "conf")
-    : confDir === join(homeDir, "conf") || confDir === SYSTEM.confDir && homeDir === SYSTEM.homeDir;
-  const isHere = workingDirectory === homeDir;
-  const lacksScripts = isSingleBinary && !existsSync(join(homeDir, "bin/config.sh"));
-  const variable = isDefault && !lacksScripts ? "" : `MASTERD_CONF_DIR=${quoted(confDir)} `;
-  const program = place.package
-    ? "masterd"
-    : lacksScripts
-    ? `MASTERD_HOME=DIRECTORY ${quoted(programFile!)}`
-    : isHere
-    ? "./masterd"
-    : quoted(join(homeDir, "masterd"));
-  const masterd = variable + program;
+  const { print } = context;
+  const masterd = invocation(place, context);
   const deploy = place.needsDeployment ? `${masterd} deploy-cluster && ` : "";
   const install = `${masterd} install-units`;
   const start = `${masterd} start-cluster --wait`;

@@ -39,6 +39,7 @@ export async function quorumStatus(context: CommandContext): Promise<number> {
   return await interruptible(context, async (signal) => {
     const status = await awaitQuorum(zooCfg, { waitMs, tls, signal });
     const { servers, verdict } = status;
+    if (context.isBrief && verdict.hasQuorum && verdict.warnings.length === 0) return EXIT_OK;
     if (!context.options.flag("json")) {
       const titles = ["ID", "HOST", "STATE", ""];
       context.print(table(titles, servers.map(row), styledTitles(styleFor(context))));

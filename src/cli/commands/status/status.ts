@@ -14,7 +14,15 @@ import {
   EXIT_UNREACHABLE,
 } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
-import { formatJson, formatRoles, formatTables, isWell, notesOf, problemLines } from "./report.ts";
+import {
+  formatJson,
+  formatRoles,
+  formatTables,
+  isWell,
+  notesOf,
+  problemLines,
+  serviceLine,
+} from "./report.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { ProgressLine } from "../../screen.ts";
 import { showWaiting, waitOf } from "./waiting.ts";
@@ -56,8 +64,10 @@ function print(status: ClusterStatus, context: CommandContext): void {
   if (context.options.flag("json")) context.print(formatJson(status));
   else if (context.options.flag("roles")) context.print(formatRoles(status));
   else {
-    context.print(formatTables(status, styleFor(context)));
+    const isBrief = context.isBrief && status.obstacles.length === 0;
+    if (!isBrief) context.print(formatTables(status, styleFor(context)));
     for (const note of notesOf(status.snapshot)) context.printError(`masterd: note: ${note}`);
+    if (isBrief) context.print(serviceLine(status.snapshot, styleFor(context)));
   }
 }
 

@@ -28,6 +28,7 @@ import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { runOperation } from "../../host_operation.ts";
+import { invocation } from "../../invocation.ts";
 import { completeInstallation } from "../../single_binary.ts";
 import { Options } from "../../options.ts";
 import { managedServers, startCluster } from "../cluster_control/cluster_control.ts";
@@ -37,14 +38,23 @@ import { restartPlanFor, rollingRestart } from "../rolling_restart/rolling_resta
 const WAIT_SECONDS = "120";
 
 /** Installs the units, starts the cluster, and moves running daemons into their units. */
-export async function install(context: CommandContext): Promise<number> {
-  const options = unitOptions(context);
-  if (context.options.flag("local")) return await installHere(options, context);
+export async function install(caller: CommandContext): Promise<number> {
+  const options = unitOptions(caller);
+  if (caller.options.flag("local")) return await installHere(options, caller);
+  const context = { ...caller, isBrief: true };
   let pending: readonly string[] = [];
   const code = await startCluster(withOption(context, "wait", WAIT_SECONDS), async (operation) => {
     pending = await requireUnits(options, operation);
   });
-  return code || await takeOver(pending, context);
+  return code || await takeOver(pending, context) ||
+    reportInstalled(`${invocation(findDirectories(context), context)} status`, context);
+}
+
+/** Ends a successful install-units with its result and the next command. */
+export function reportInstalled(next: string, { print }: CommandContext): number {
+  print("The cluster is running, and starts at each boot.");
+  print(`Next: ${next}`);
+  return EXIT_OK;
 }
 
 /** Does everything for this host that configuration management needs, without SSH. */
