@@ -50,6 +50,11 @@ export class GuardedAddresses implements AsyncDisposable {
     return monotonicNow() < until && ips.some((one) => nameOf(one) === nameOf(ip));
   }
 
+  /** For how much longer `has()` is true without another renewal. */
+  get leftMs(): number {
+    return Math.max(0, (this.#confirmed?.until ?? -Infinity) - monotonicNow());
+  }
+
   /** Starts a guard if there is none, and rejects if it does not work. No address may be held. */
   async test(): Promise<void> {
     await this.#withRetry(() => this.#order([], 0));
@@ -90,19 +95,22 @@ export class GuardedAddresses implements AsyncDisposable {
     return await (isFirst ? this.#withRetry(renew) : renew());
   }
 
-  /** Waits, unless the guard is gone. The host must then not keep addresses that could outlast the lease. */
+  /**
+   * Waits, unless the guard is gone. The host must then not keep addresses that could outlast the lease. Returns whether
+   * it has removed them.
+   */
   async untilRenewal(
     ms: number,
     { wake, signal }: { wake: AbortSignal; signal: AbortSignal },
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { removal, logger } = this.#options;
     const gone = this.#added.length > 0 ? this.#guard?.gone : undefined;
     using either = new AnySignal(gone ? [signal, wake, gone] : [signal, wake]);
     await sleep(ms, either.signal);
     signal.throwIfAborted();
-    if (!gone?.aborted) return;
+    if (!gone?.aborted) return false;
     logger.error("the address guard has died or was frozen, starting another one");
-    if (removal === "guard") await this.remove();
+    return removal === "guard" && await this.remove();
   }
 
   /** Does not rely on the guard, which may be frozen. Returns whether there may have been an address. */

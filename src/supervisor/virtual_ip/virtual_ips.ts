@@ -262,10 +262,17 @@ export class VirtualIps implements AsyncDisposable {
     while (true) {
       let lifetimeMs = SHORTEST_LIFETIME_MS;
       let isEarly = false;
+      // The addresses outlast a failed renewal, but may expire before the next one ends.
+      const leftMs = holding.error ? this.#addresses.leftMs : 0;
+      const expiry = leftMs > 0
+        ? setTimeout(() => this.#recordEvidence(holding, 0), leftMs)
+        : undefined;
       try {
         if (dueAt !== undefined) {
           const wake = holding.wake.signal;
-          await this.#addresses.untilRenewal(Math.max(0, dueAt - monotonicNow()), { wake, signal });
+          const pauseMs = Math.max(0, dueAt - monotonicNow());
+          const areRemoved = await this.#addresses.untilRenewal(pauseMs, { wake, signal });
+          if (areRemoved) this.#recordEvidence(holding, 0);
           isEarly = wake.aborted && monotonicNow() < dueAt;
           if (wake.aborted) holding.wake = new AbortController();
         }
@@ -279,6 +286,8 @@ export class VirtualIps implements AsyncDisposable {
       } catch (error) {
         if (signal.aborted) return;
         holding.error = asError(error);
+      } finally {
+        clearTimeout(expiry);
       }
       this.#report(holding);
       // A burst of changes must neither use up the tolerance, nor postpone the renewal that counts.
@@ -314,18 +323,26 @@ export class VirtualIps implements AsyncDisposable {
     }
   }
 
+  #recordEvidence(holding: Holding, reachableCount: number): void {
+    holding.mostReachable = Math.max(holding.mostReachable ?? 0, reachableCount);
+    this.evidence.record({
+      hasPassed: reachableCount === holding.mostReachable,
+      at: monotonicNow(),
+    });
+    if (reachableCount > 0) holding.allMissingSince = undefined;
+    else holding.allMissingSince ??= new Date();
+  }
+
   #report(holding: Holding): void {
     const { logger } = this.#options;
     const problems = this.#problems;
     // `#places` can be newer than the last renewal.
     const reachable = holding.held.flatMap((ip, index) => ip && !problems[index] ? [ip] : []);
-    holding.mostReachable = Math.max(holding.mostReachable ?? 0, reachable.length);
-    this.evidence.record({
-      hasPassed: reachable.length === holding.mostReachable,
-      at: monotonicNow(),
-    });
-    if (reachable.length > 0) holding.allMissingSince = undefined;
-    else holding.allMissingSince ??= new Date();
+    const { missing } = this;
+    this.#recordEvidence(
+      holding,
+      holding.held.filter((ip) => ip && !missing.includes(nameOf(ip))).length,
+    );
     const isSame = isDeepStrictEqual(reachable, holding.reachable.value);
     if (isSame && holding.isDisturbed) holding.neighbors.announceAgain();
     holding.isDisturbed = false;

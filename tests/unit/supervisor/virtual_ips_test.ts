@@ -9,14 +9,21 @@ const IP = { address: "192.0.2.9", prefixLength: 24, device: "eth0" };
 const NEVER = new AbortController().signal;
 const LEASE = { deadline: () => Infinity, onRenewal: () => () => {}, lost: NEVER };
 
-/** Only the first order succeeds. */
-function withFailingRenewals(lifetimeS: number, link = { isUp: true }): VirtualIps {
+/** Only the first order succeeds. The second one fails, and the others wait for `stall`. */
+function withFailingRenewals(
+  lifetimeS: number,
+  link = { isUp: true },
+  stall: Promise<void> = Promise.resolve(),
+): VirtualIps {
   const done = () => Promise.resolve();
   let orders = 0;
   return new VirtualIps({ ips: [IP], removal: "kernel", guard: [], logger: SILENT_LOGGER }, {
     startGuard: () => ({
-      add: () =>
-        orders++ === 0 ? Promise.resolve(lifetimeS) : Promise.reject(new Error("no buffer space")),
+      async add() {
+        if (++orders === 1) return lifetimeS;
+        if (orders > 2) await stall;
+        throw new Error("no buffer space");
+      },
       exited: done(),
       gone: NEVER,
       isBusy: false,
@@ -55,4 +62,21 @@ Deno.test("An address that is not renewed is missing when its lifetime ends", as
   await using ips = withFailingRenewals(0.1);
   await using _held = ips.hold(LEASE, testTimeout());
   await until(() => ips.missing, (missing) => missing.includes(IP.address));
+});
+
+Deno.test("A failed renewal is no outage for the history while the kernel keeps the address", async () => {
+  const link = { isUp: true };
+  await using ips = withFailingRenewals(3600, link);
+  await using _held = ips.hold(LEASE, testTimeout());
+  await until(() => ips.problem, (problem) => problem !== undefined);
+  assert.deepEqual([ips.evidence.missingSince.value, ips.allMissingSince], [undefined, undefined]);
+  link.isUp = false;
+  await until(() => ips.evidence.missingSince.value, Number.isFinite);
+});
+
+Deno.test("An address that expires while the next renewal hangs is an outage for the history", async () => {
+  const stall = Promise.withResolvers<void>();
+  await using ips = withFailingRenewals(1, { isUp: true }, stall.promise);
+  await using _held = ips.hold(LEASE, testTimeout());
+  await until(() => ips.evidence.missingSince.value, Number.isFinite).finally(stall.resolve);
 });
