@@ -11,7 +11,11 @@ import { electionLayout } from "../election/layout.ts";
 import { openZooKeeper } from "./command_session.ts";
 import { nodeAcl } from "./zookeeper_access.ts";
 
-interface MarkOptions {
+/** `servers`: the operation belongs to another cluster, and restarts the ZooKeeper servers that both use. */
+export type OperationScope = "cluster" | "servers";
+
+export interface MarkOptions {
+  scope?: OperationScope;
   /** The record of notifications; by default, that of masters. */
   path?: string;
   logger?: Logger;
@@ -20,6 +24,8 @@ interface MarkOptions {
 
 /** Release 0.2.0 takes the mark for a master. This name sorts last, so it is never chosen to report. */
 const PREFIX = "~operation@";
+/** Release 0.3.0 takes it for an operation of its own cluster. */
+const SERVERS_PREFIX = `${PREFIX}servers-`;
 const LIMIT_MS = 3000;
 /** The session must survive the restart of ZooKeeper's servers. */
 const SESSION_TIMEOUT_MS = 20_000;
@@ -28,16 +34,24 @@ export function isOperationMark(child: string): boolean {
   return child.startsWith(PREFIX);
 }
 
+/** The widest operation that the children of a record mark. */
+export function operationOf(children: readonly string[]): OperationScope | undefined {
+  const marks = children.filter(isOperationMark);
+  if (marks.length === 0) return undefined;
+  return marks.every((mark) => mark.startsWith(SERVERS_PREFIX)) ? "servers" : "cluster";
+}
+
 /** Marks an operation until this session ends. A failure is only logged, because it must not prevent a repair. */
 export async function markOperation(
   zk: ZooKeeper,
   options: MarkOptions & { zookeeper: ZooKeeperConfiguration },
 ): Promise<void> {
   const { zookeeper, path = electionLayout(zookeeper.namespace).notify, signal } = options;
+  const prefix = options.scope === "servers" ? SERVERS_PREFIX : PREFIX;
   const node = { mode: "ephemeralSequential", acl: nodeAcl(zookeeper) } as const;
   const create = (signal: AbortSignal) =>
     retryOnConnectionLoss(
-      () => zk.create(joinPath(path, PREFIX), new Uint8Array(), { ...node, signal }),
+      () => zk.create(joinPath(path, prefix), new Uint8Array(), { ...node, signal }),
       { signal },
     );
   try {
@@ -51,16 +65,15 @@ export async function markOperation(
 /** Marks an operation that has no session of its own, until the result is disposed of. */
 export async function openOperation(
   { highAvailability: { mode }, zookeeper, notify }: Configuration,
-  options: MarkOptions,
+  { markOthers, ...options }: MarkOptions & { markOthers?: (zk: ZooKeeper) => Promise<void> },
 ): Promise<AsyncDisposable | undefined> {
-  if (mode.kind !== "zookeeper" || notify === undefined) return undefined;
+  if (mode.kind !== "zookeeper" || notify === undefined && !markOthers) return undefined;
   await using stack = new AsyncDisposableStack();
   try {
     const patient = { ...zookeeper, sessionTimeoutMs: SESSION_TIMEOUT_MS };
-    await markOperation(stack.use(await openZooKeeper(patient, options)), {
-      ...options,
-      zookeeper,
-    });
+    const zk = stack.use(await openZooKeeper(patient, options));
+    await markOperation(zk, { ...options, zookeeper });
+    await markOthers?.(zk);
   } catch (error) {
     logFailure(error, options);
   }

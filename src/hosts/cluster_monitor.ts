@@ -22,6 +22,7 @@ import { poll } from "../base/async/delay.ts";
 import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
 import { judgeService } from "../diagnosis/service.ts";
 import { versionNotes } from "../diagnosis/ensemble/versions.ts";
+import { openServerOperation } from "./servers/planned_restart.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -36,7 +37,7 @@ export interface ClusterMonitor {
   /** Prevents failbacks until the result is disposed of, unless ZooKeeper is unavailable. */
   suspendFailback(): Promise<AsyncDisposable | undefined>;
   /** Keeps notifications from warning about restarts until the result is disposed of. */
-  markOperation(): Promise<AsyncDisposable | undefined>;
+  markOperation(options: { restartsServers: boolean }): Promise<AsyncDisposable | undefined>;
   ensemble(): Promise<EnsembleState>;
   /** Moves leadership to the next standby. */
   switchOver(
@@ -133,7 +134,8 @@ export async function monitorCluster(
         }
         return undefined;
       }),
-    markOperation: () => openOperation(configuration, { signal }),
+    markOperation: ({ restartsServers }) =>
+      (restartsServers ? openServerOperation : openOperation)(configuration, { signal }),
     ensemble: () => readEnsemble(configuration, { installation, signal }),
     async switchOver(wantedMs, { isForced, skipsValidation }) {
       const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);

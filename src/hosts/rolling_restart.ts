@@ -92,7 +92,7 @@ export class RollingRestart {
 
   async run(): Promise<void> {
     const { servers, cluster, output } = this.#options;
-    await using _mark = await cluster.markOperation();
+    await using _mark = await cluster.markOperation({ restartsServers: servers !== undefined });
     if (servers !== undefined) await this.#restartServers(servers);
     await using _ = await cluster.suspendFailback();
     await this.#restartMasters();

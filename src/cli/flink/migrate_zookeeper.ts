@@ -1,12 +1,12 @@
 /** `migrate-zookeeper` for the servers of a Flink, whose jobs must keep running. */
 import { KEYS } from "../../config/keys.ts";
-import { openOperation } from "../../coordination/planned_operation.ts";
 import { flinkNotifyPath } from "../../election/layout.ts";
 import { diagnoseFlink } from "../../flink/diagnosis.ts";
 import { masterdForFlink, restartServer } from "../../flink/host_control.ts";
 import { isActive } from "../../flink/rest_api.ts";
 import { FlinkCollector } from "../../flink/snapshot.ts";
 import { askHost } from "../../hosts/servers/host_steps.ts";
+import { openServerOperation } from "../../hosts/servers/planned_restart.ts";
 import { RECONNECT_MS } from "../../hosts/units/local_control.ts";
 import type { CommandContext } from "../command_context.ts";
 import { migrateZooKeeper } from "../commands/migrate_zookeeper/migrate_zookeeper.ts";
@@ -18,7 +18,7 @@ export function migrateFlinkZooKeeper(context: CommandContext): Promise<number> 
   return migrateZooKeeper(context, async (_, { configuration, stack, ...operation }) => {
     const cluster = stack.use(new FlinkCollector(flink, operation));
     const path = flinkNotifyPath(configuration.zookeeper.namespace);
-    stack.use(await openOperation(configuration, { path, signal: operation.signal }));
+    stack.use(await openServerOperation(configuration, { path, signal: operation.signal }));
     return {
       ask: (server, args) => askHost(server, args, { ...operation, commandOf: masterdForFlink }),
       restart: (server) => restartServer(server, operation),

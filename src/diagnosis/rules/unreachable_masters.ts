@@ -1,4 +1,10 @@
-import { type ClusterSnapshot, type MasterSnapshot, publishedMaster } from "../snapshot.ts";
+import {
+  answering,
+  type ClusterSnapshot,
+  isConnected,
+  type MasterSnapshot,
+  publishedMaster,
+} from "../snapshot.ts";
 
 /** Whether no master answers at its address. */
 export function isAway({ answer: { kind } }: MasterSnapshot): boolean {
@@ -25,6 +31,12 @@ export function connectAdvice(masters: readonly MasterSnapshot[]): string {
 /** Whether neither ZooKeeper nor any master answered. */
 export function isUnreachable({ election, masters }: ClusterSnapshot): boolean {
   return election.kind !== "seen" && masters.every(({ answer }) => answer.kind !== "master");
+}
+
+/** The host of the only master that answers, if that has no connection to ZooKeeper. */
+export function loneHost(snapshot: ClusterSnapshot): string | undefined {
+  const [only, other] = answering(snapshot);
+  return only && !other && !isConnected(only.status) ? only.host : undefined;
 }
 
 /** The masters of conf/masters that do not answer, except for the published leader. */

@@ -1,5 +1,7 @@
 import type { RefusalKind } from "#zookeeper";
 import { findMaintenance } from "../../election/maintenance.ts";
+import { isLoopback } from "../../net/locality.ts";
+import { parsePlace } from "../collect/master_snapshot.ts";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {
   answering,
@@ -14,6 +16,7 @@ import { type Rule, rule, some, WAIT } from "./finding.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 import { serverRestart } from "./remedies.ts";
+import { loneHost } from "./unreachable_masters.ts";
 
 const WITHOUT_ZOOKEEPER = [
   ...["zookeeper-unreachable", "masters-disconnected", "masters-busy", "servers-missing"],
@@ -90,17 +93,19 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     severity: "critical",
     when: withoutQuorum,
     onlyWarns: (_, snapshot) => failsafeLeader(snapshot, "active") !== undefined,
-    sentence: ({ running, silent, all }) =>
-      all === silent.length
-        ? `ZooKeeper has no quorum: ${
-          all === 1 ? "its server does not answer" : "no server answers"
-        }` +
-          `, at ${listed(silent)}`
-        : `ZooKeeper has no quorum: of ${counted(all, "server")} ` +
-          `${listed(running)} ${verb(running, "runs", "run")} without a majority` +
-          (silent.length === 0
-            ? ""
-            : `, ${listed(silent)} ${verb(silent, "does", "do")} not answer`),
+    sentence: ({ running, silent, all }, snapshot) =>
+      isolationText(snapshot) ?? (
+        all === silent.length
+          ? `ZooKeeper has no quorum: ${
+            all === 1 ? "its server does not answer" : "no server answers"
+          }` +
+            `, at ${listed(silent)}`
+          : `ZooKeeper has no quorum: of ${counted(all, "server")} ` +
+            `${listed(running)} ${verb(running, "runs", "run")} without a majority` +
+            (silent.length === 0
+              ? ""
+              : `, ${listed(silent)} ${verb(silent, "does", "do")} not answer`)
+      ),
     advice: ({ running, all }, snapshot) =>
       `${running.length > all / 2 ? CONNECT_SERVERS : unreachableAdvice("them", snapshot)}. ` +
       (reportedLeaders(snapshot).some(({ status }) => (status.failsafe?.kind ?? "off") === "off")
@@ -151,11 +156,11 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     onlyWarns: (_, snapshot) => failsafeLeader(snapshot, "active") !== undefined,
     kind: "election-unreachable",
     when: ({ election }) => election.kind === "unreachable" ? election.cause : undefined,
-    sentence: (cause, { servers = [] }) => {
-      const serving = servers.filter((server) => modeOf(server) !== undefined);
+    sentence: (cause, snapshot) => {
+      const serving = (snapshot.servers ?? []).filter((server) => modeOf(server) !== undefined);
       const but = serving.length === 0 ? "" : `, although ${serversNamed(serving)} ` +
         `${verb(serving, "reports that it serves", "report that they serve")}`;
-      return `ZooKeeper is unreachable from here: ${cause}${but}`;
+      return isolationText(snapshot) ?? `ZooKeeper is unreachable from here: ${cause}${but}`;
     },
     advice: () => "Check the network between this host and the servers, and their logs",
     explains: ["masters-disconnected", "masters-busy", "servers-missing", "no-leader", "remarks"],
@@ -201,6 +206,19 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     causedBy: hostDownOf,
   }),
 ];
+
+/** If only one host replies, the others may have a quorum without it. A refusal would show that a server is down. */
+function isolationText(snapshot: ClusterSnapshot): string | undefined {
+  const { servers = [] } = snapshot;
+  const host = loneHost(snapshot);
+  const silent = servers.filter(({ name, state }) =>
+    isSilent(state) && !isLoopback(parsePlace(name).host)
+  );
+  const isAlone = silent.length > servers.length / 2 && silent.length >= servers.length - 1;
+  if (host === undefined || !isAlone) return undefined;
+  return `Either ${host} is cut off, or the other hosts are down and ZooKeeper has no quorum: ` +
+    `no other master answers, nor ${verb(silent, "does", "do")} ${serversNamed(silent)}`;
+}
 
 /** A refusal usually means that a server is not running, but firewalls can refuse, too. */
 function unreachableAdvice(subject: string, snapshot: ClusterSnapshot): string {

@@ -85,7 +85,7 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
   // A line with another user would otherwise be called over SSH.
   const local = { ...daemon, host: { ...daemon.host, isLocal: true } };
   if (local.kind === "server") await rejectFailingStarts([local], operation);
-  await using _ = await cluster.markOperation();
+  await using _ = await cluster.markOperation({ restartsServers: daemon.kind === "server" });
   const scripts = scriptRestarter(operation);
   const restarter = {
     ...scripts,

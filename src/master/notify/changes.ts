@@ -5,6 +5,7 @@ import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
 import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
+import { isIsolated, repeatsAlarm } from "./isolation.ts";
 import { isOut, LongOutage, Outage } from "./long_outage.ts";
 import { INVALID_CONFIGURATION, PlannedWork, remainingWarnings } from "./planned_work.ts";
 import { CERTIFICATE_EXPIRING } from "../../diagnosis/rules/restart_rules.ts";
@@ -60,6 +61,8 @@ export interface Observation {
   reportsVerdict: boolean;
   /** Whether an operation such as a rolling restart or a switchover is running. */
   isOperating?: boolean;
+  /** Whether this master reaches neither ZooKeeper nor another master. */
+  isIsolated?: boolean;
 }
 
 /** The failure of a notification must not cause another. An outage without a cause is left to `findingsOf()`. */
@@ -73,7 +76,9 @@ const NAMING_FAILED_NODES = new Set([
 ]);
 
 /** Puts tolerated warnings last. They can last for days, and would hide the loss of a standby meanwhile. */
-export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" | "problems"> {
+export function judge(
+  snapshot: ClusterSnapshot,
+): Pick<Observation, "findings" | "problems" | "isIsolated"> {
   const { findings: all, obstacles } = applyRules(snapshot, REPORTED_RULES);
   const critical = all.filter(({ severity }) => severity === "critical");
   const findings = [...new Set([...critical, ...obstacles, ...all])];
@@ -95,7 +100,7 @@ export function judge(snapshot: ClusterSnapshot): Pick<Observation, "findings" |
       return [name, ...named.map((node) => shortText(`${name} ${node}`))];
     });
   if (invalidDaemons(withoutMaintenance(snapshot)).length > 0) problems.push(INVALID_CONFIGURATION);
-  return { findings, problems };
+  return { findings, problems, isIsolated: isIsolated(snapshot) };
 }
 
 function namesFailedNodes({ name }: Pick<Finding, "name">): boolean {
@@ -263,8 +268,10 @@ export class ChangeDetector {
   ): boolean {
     const { problems: found, service, reportsVerdict, isOperating } = observation;
     const { verdict: before, isLeaderless } = announced;
+    const isRepetition = observation.isIsolated && before.severity === "critical" &&
+      !before.isPlanned && repeatsAlarm(observation.findings ?? [], before.problems);
     // The steps of an operation are no events, unless they change what clients get.
-    const isSilent = !reportsVerdict ||
+    const isSilent = !reportsVerdict || isRepetition ||
       isOperating && this.#isPlanned && isAnnouncedState(announced, service.state);
     if (isSilent) this.#worseMs = this.#betterMs = 0;
     const verdict = findingsOf(observation)?.[0];

@@ -80,7 +80,7 @@ export class Notifier {
   /** When this master first saw each pending event. */
   #seenAt = new Map<string, number>();
   #isTestDue = false;
-  #isOperating = false;
+  #operation: RecordView["operation"];
   /** The ID of an event with the severity `ok` that has waited until a later one reported an outage. */
   #overtaken: string | undefined;
 
@@ -330,11 +330,11 @@ export class Notifier {
       reporter === this.#source.reportedBy && !isFailover;
     const asksNodes = reportsVerdict || ageMs >= QUIET_MS;
     // A rolling restart of ZooKeeper hides its own mark for a moment.
-    this.#isOperating = view?.isOperating ?? (this.#isOperating && now - this.#sharedAt < DOUBT_MS);
-    return {
-      ...this.#cluster.observe({ asksNodes }),
-      reportsVerdict,
-      isOperating: this.#isOperating,
-    };
+    if (view !== undefined || now - this.#sharedAt >= DOUBT_MS) this.#operation = view?.operation;
+    const seen = this.#cluster.observe({ asksNodes });
+    // Work on ZooKeeper is not meant to interrupt this service, so it excuses no outage.
+    const isOperating = this.#operation === "cluster" ||
+      this.#operation === "servers" && !isOut(seen.service);
+    return { ...seen, reportsVerdict, isOperating };
   }
 }

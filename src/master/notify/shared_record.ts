@@ -4,7 +4,11 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { encodeJson, parseObject } from "../../base/json_document.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { orAbsent, tryParse, validItems } from "../../base/schema.ts";
-import { isOperationMark } from "../../coordination/planned_operation.ts";
+import {
+  isOperationMark,
+  operationOf,
+  type OperationScope,
+} from "../../coordination/planned_operation.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { nextVersion } from "../../zookeeper/wire/constants.ts";
 import { Announced, NOTHING_ANNOUNCED } from "./changes.ts";
@@ -54,8 +58,8 @@ export interface RecordView {
   members: readonly string[];
   /** The member of this session. */
   own: string;
-  /** Whether an operator is restarting or moving something. */
-  isOperating: boolean;
+  /** What an operator is restarting or moving, if anything. */
+  operation: OperationScope | undefined;
 }
 
 /** The `host:port` of a member. */
@@ -154,8 +158,8 @@ export class SharedRecord {
       const members = children.filter((child) => !isOperationMark(child));
       if (node !== undefined && members.includes(own)) {
         const record = decodeRecord(node.data);
-        const isOperating = members.length < children.length;
-        this.#view = { zk, record, version: node.stat.version, members, own, isOperating };
+        const operation = operationOf(children);
+        this.#view = { zk, record, version: node.stat.version, members, own, operation };
         return;
       }
       await this.#join(zk, own, signal);

@@ -366,7 +366,8 @@ ZooKeeper:
     meaning: >-
       No ZooKeeper server serves: each one is unreachable, or runs without a majority. No leader can
       be elected, and the current one stops when its lease ends. While the leader continues in
-      failsafe mode, the finding is only a warning.
+      failsafe mode, the finding is only a warning. A host that reaches no other cannot tell this from
+      being cut off, and says so: the others may then have a quorum and a leader.
     remedy: >-
       Start the missing servers with `masterd start-zookeeper-quorum`. If they run, check that no
       firewall blocks the ports in `conf/zoo.cfg`. If several servers have lost their data, read

@@ -82,6 +82,8 @@ export async function findServices(zk: ZooKeeper, request: Request) {
       ...before.masters,
       ...before.entries.map(({ name }) => name),
       ...report.hosts.map(formatHost),
+      // A service that only uses the ZooKeeper server of the host would otherwise page for its reboot.
+      ...node.kind === "alive" ? local.zookeeper.servers.map(({ host }) => formatHost(host)) : [],
     ];
     const name = isLocal && await nameProblem(before, own) === undefined
       ? request.name

@@ -80,7 +80,7 @@ const openOwnCluster: OpenCluster = async (servers, { configuration, stack, ...o
     }
   }
   const cluster = stack.use(await monitorCluster(configuration, operation));
-  stack.use(await cluster.markOperation());
+  stack.use(await cluster.markOperation({ restartsServers: true }));
   const hasMasters = (await cluster.roles()).some((role) => role !== "unreachable");
   return {
     ask: (server, args) => askHost(server, args, operation),

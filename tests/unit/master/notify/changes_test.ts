@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Finding, Severity } from "../../../../src/diagnosis/rules/finding.ts";
+import type { MasterAnswer } from "../../../../src/diagnosis/snapshot.ts";
 import {
   ChangeDetector,
   judge,
@@ -12,7 +13,10 @@ import {
   LEADER,
   master,
   PAUSE,
+  type Reported,
+  reports,
   silent,
+  UNREACHABLE,
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import { judgeService, unknownService } from "../../../../src/diagnosis/service.ts";
@@ -305,4 +309,48 @@ Deno.test("planned work hides no warning that is new, has spread, or has returne
     see(warnings(...problems), seconds);
     assert.deepEqual(severities(events.splice(0)), [severity], problems.join());
   }
+});
+
+/** What a:8081 sees if only its own ZooKeeper server replies. */
+function withoutQuorum(own: Reported, other: MasterAnswer = silent()): Partial<Observation> {
+  const state = { kind: "unreachable", reason: "timeout", isSilent: true } as const;
+  const snapshot = cluster({
+    election: UNREACHABLE,
+    masters: [
+      master("a:8081", reports({ ...own, connection: "suspended" })),
+      master("b:8081", other),
+    ],
+    servers: [{ name: "a:2181", state: { kind: "not-serving" } }, { name: "b:2181", state }, {
+      name: "c:2181",
+      state,
+    }],
+  });
+  return {
+    ...own.role === "leader" ? ledBy("a") : NONE,
+    ...judge(snapshot),
+    service: judgeService(snapshot),
+  };
+}
+
+Deno.test("a master that reaches nobody sends one verdict and no-leader, and more only for a new danger", () => {
+  const events: NotifyEvent[] = [];
+  const see = observer(events);
+  assert.deepEqual(see(withoutQuorum({ role: "leader" }), 10), ["critical-no-quorum"]);
+  assert.match(events[0]!.summary, /Either a is cut off, or the other hosts are down/);
+  assert.deepEqual(see({ ...withoutQuorum({ role: "leader" }), service: DOWN }, 10), []);
+  assert.deepEqual(see(withoutQuorum({}), 600), ["no-leader"]);
+  const command = { kind: "idle", unfinished: "the after-stop hook failed" };
+  assert.deepEqual(see(withoutQuorum({ command }), 600), ["critical-command-not-stopped"]);
+  assert.deepEqual(see(withoutQuorum({}), 600), []);
+  assert.deepEqual(see(WELL, 60), ["leader-7", "ok-well"]);
+});
+
+Deno.test("a master that reaches another one again reports that the quorum is really lost", () => {
+  const events: NotifyEvent[] = [];
+  const see = observer(events);
+  see(withoutQuorum({}), 60);
+  assert.deepEqual(see(withoutQuorum({}, reports({ connection: "suspended" })), 60), [
+    "critical-no-quorum",
+  ]);
+  assert.match(events.at(-1)!.summary, /^The service is down\. ZooKeeper has no quorum/);
 });

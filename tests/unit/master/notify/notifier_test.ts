@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
-import { abortable } from "../../../../src/base/async/abortable.ts";
+import { abortable, aborted } from "../../../../src/base/async/abortable.ts";
 import { LatestValue } from "../../../../src/base/async/latest_value.ts";
 import { runTogether } from "../../../../src/base/async/run_together.ts";
 import type { Configuration } from "../../../../src/config/configuration.ts";
+import { unknownService } from "../../../../src/diagnosis/service.ts";
 import { electionLayout } from "../../../../src/election/layout.ts";
 import type { FollowedValues } from "../../../../src/master/master_observer.ts";
 import { NOTHING_ANNOUNCED } from "../../../../src/master/notify/changes.ts";
@@ -111,4 +112,42 @@ Deno.test("Retries do not hold up the events that wait in the shared record", as
   ], testTimeout());
   assert.equal(count("notification lost"), 1);
   assert.equal(count("pauseMs=15000"), 0);
+});
+
+/** The first event of a service that misses a server, and was last announced as degraded, while another cluster restarts it. */
+async function duringServerRestart(state: "up" | "down"): Promise<string> {
+  const zk = new FakeZooKeeper();
+  zk.connect(10_000);
+  await zk.createPath("/notify/~operation@servers-0000000001");
+  const verdict = { ...NOTHING_ANNOUNCED.verdict, problems: ["service degraded"] };
+  await zk.setData(
+    "/notify",
+    encodeRecord({ ...newRecord(), announced: { ...NOTHING_ANNOUNCED, verdict } }),
+  );
+  const { logger, lines } = recordedLog();
+  const notifier = new Notifier({ configuration: () => CONFIGURATION, logger }, {
+    source: { clusterId: "/c", reportedBy: "a:8081" },
+    sessions: { connected: () => Promise.resolve(zk.asZooKeeper) },
+    recordPath: () => "/notify",
+    leader: () => undefined,
+    observe: () => ({
+      leadership: { kind: "unknown" },
+      service: { ...unknownService(""), state },
+      findings: [{ name: "servers-missing", severity: "warning", sentence: "", advice: null }],
+      problems: ["servers-missing"],
+    }),
+    follow: (_, signal) => aborted(signal),
+  });
+  const first = () => lines.find((line) => line.includes("notification sent"));
+  await runTogether([
+    (signal) => notifier.run(signal),
+    (signal) => until(first, Boolean, { signal }),
+  ], testTimeout());
+  return first()!;
+}
+
+Deno.test("Work of another cluster on ZooKeeper excuses a missing server, but no outage", async () => {
+  const [up, down] = await Promise.all([duringServerRestart("up"), duringServerRestart("down")]);
+  assert.match(up, /-info-servers-missing/);
+  assert.match(down, /-warning-servers-missing/);
 });
