@@ -1,4 +1,4 @@
-import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
+import type { BoundedLeadership } from "../election/history_gaps.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
 import type { UnitStatus } from "../supervisor/units/unit_group.ts";
@@ -99,7 +99,10 @@ export interface LeaseStatus {
 }
 
 /** A leadership without the fields that only masters use. */
-export type PastLeadership = Omit<RecordedLeadership, "ending" | "stopMs" | "servedMs" | "process">;
+export type PastLeadership = Omit<
+  BoundedLeadership,
+  "lastServedAt" | "ending" | "stopMs" | "servedMs" | "process"
+>;
 
 /** `degraded`: it runs, but some clients may not reach it. */
 export const SERVICE_STATES = ["up", "degraded", "down", "unknown"] as const;

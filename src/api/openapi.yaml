@@ -1224,6 +1224,12 @@ components:
             - host unfit
             - forced takeover ended
             - unknown
+        maxGapMs:
+          type: number
+          description: An upper bound by the clocks of two hosts, if `gapMs` is null or lacks a part
+        afterStop:
+          enum: [succeeded, failed, unconfirmed]
+          description: The state of its after-stop hook when another master could take over
         isForced: { type: boolean, description: "It began with `takeover --force`" }
         outages:
           type: array

@@ -7,7 +7,7 @@ import type {
   LeaseStatus,
   PastLeadership,
 } from "../api/cluster_document.ts";
-import type { PastLeadership as RecordedLeadership } from "../election/history.ts";
+import { type BoundedLeadership, withGapBounds } from "../election/history_gaps.ts";
 import { serviceOf } from "../election/leadership.ts";
 import type { CommandStatus } from "../api/status.ts";
 import { findMaintenance } from "../election/maintenance.ts";
@@ -62,7 +62,7 @@ export function clusterDocument(
     ...(leader?.units && { units: leader.units }),
     ...(leader?.virtualIps && { virtualIps: leader.virtualIps }),
     hasLeaderAnswered: leader !== undefined,
-    history: history.map(pastLeadership),
+    history: withGapBounds(history).map(pastLeadership),
     paused: pause ?? null,
     ...(servers &&
       { servers: servers.map((server) => ({ ...server, state: stateName(server.state) })) }),
@@ -114,7 +114,7 @@ export function leaseOf(
 }
 
 /** A leadership as the API shows it. */
-export function pastLeadership(recorded: RecordedLeadership): PastLeadership {
+export function pastLeadership(recorded: BoundedLeadership): PastLeadership {
   const { epoch, host, port, publishedAt, endedAt, gapMs, cause, isForced, outages, omitted } =
     recorded;
   return {
@@ -125,6 +125,8 @@ export function pastLeadership(recorded: RecordedLeadership): PastLeadership {
     endedAt: endedAt === null ? null : shortText(endedAt),
     gapMs,
     cause,
+    ...recorded.maxGapMs !== undefined && { maxGapMs: recorded.maxGapMs },
+    ...recorded.afterStop && { afterStop: recorded.afterStop },
     ...isForced && { isForced },
     ...outages && {
       outages: outages.map((one) => ({

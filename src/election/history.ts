@@ -101,6 +101,10 @@ const PastLeadership = v.object({
   isForced: orAbsent<boolean>(v.literal(true)),
   /** Its command did not stop in time, and got SIGKILL. */
   wasKilled: orAbsent<boolean>(v.literal(true)),
+  /** A time at which it still served, as late as is known. Set after its end, to bound a gap that nobody has measured. */
+  lastServedAt: orAbsent(Text),
+  /** The state of its after-stop hook when another master could take over. Absent without a hook. */
+  afterStop: orAbsent(v.picklist(["succeeded", "failed", "unconfirmed"])),
   /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
   gapMs: orNull(Span),
   cause: v.fallback(v.picklist(CAUSES), "unknown"),

@@ -7,16 +7,19 @@ import { isFailure, MAX_OUTAGES, type Outage, type PastLeadership, REPEAT_MS } f
 
 type History = readonly PastLeadership[];
 
-/** Adds a new leadership. The previous one ends at the time that the new leader noticed, unless its end is recorded. */
+/** Adds a new leadership. What its leader has `seen` of the previous one counts only where that has recorded nothing. */
 export function withBegun(
   history: History,
   begun: PastLeadership,
-  seen: { endedAt: string | null },
+  seen: Pick<PastLeadership, "endedAt" | "lastServedAt" | "afterStop">,
 ): History {
   if (history.some(({ epoch }) => epoch === begun.epoch)) return history;
   const [newest, ...older] = history;
   if (newest === undefined) return [begun];
-  return [begun, ...folded([{ ...newest, endedAt: newest.endedAt ?? seen.endedAt }, ...older])];
+  return [
+    begun,
+    ...folded([{ ...seen, ...newest, endedAt: newest.endedAt ?? seen.endedAt }, ...older]),
+  ];
 }
 
 /** Updates what only the leader itself knows about a leadership, if that is in the history. */
@@ -58,7 +61,10 @@ function folded(history: History): History {
   const kept: PastLeadership[] = [];
   for (const [index, one] of history.entries()) {
     const [newer, older] = [kept.at(-1), history[index + 1]];
-    if (newer === undefined || older === undefined || ![newer, one, older].every(hasFailedSoon)) {
+    if (
+      newer === undefined || older === undefined || one.afterStop === "failed" ||
+      ![newer, one, older].every(hasFailedSoon)
+    ) {
       kept.push(one);
       continue;
     }

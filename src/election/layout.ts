@@ -40,6 +40,8 @@ export function electionLayout(namespace: string) {
     failsafe: joinPath(own, "failsafe"),
     /** The last leaderships as JSON; persistent. */
     history: joinPath(own, "history"),
+    /** When the leader last noted that it serves; persistent. */
+    lastService: joinPath(own, "last-service"),
     /** What notifications have announced; persistent. Each master with a notify command has an ephemeral child. */
     notify: joinPath(own, "notify"),
     /** The random key of the digests with which masters compare their configurations; persistent. */

@@ -176,8 +176,8 @@ export async function openComponents(
 /** Loads the code for ZooKeeper only if it is used. */
 async function openHeartbeat(
   source: SessionSource,
-  { configuration: { zookeeper: { namespace } }, logger }: MasterOptions,
+  { configuration: { zookeeper: { namespace, tickTimeMs } }, logger }: MasterOptions,
 ): Promise<LeaderHeartbeat> {
   const { LeaderHeartbeat } = await import("./history/leader_heartbeat.ts");
-  return new LeaderHeartbeat({ source, namespace, logger });
+  return new LeaderHeartbeat({ source, namespace, tickTimeMs, logger });
 }

@@ -198,6 +198,11 @@ export class LeaderCommand implements AsyncDisposable {
     return isHeld ? this.#supervisor.protection?.unfinished : undefined;
   }
 
+  get afterStop(): { hasHook: boolean; isFailing: boolean } {
+    const { argv = NO_HOOK } = this.settings.afterStop ?? {};
+    return { hasHook: argv !== NO_HOOK, isFailing: this.#supervisor.isHookFailing };
+  }
+
   get settings(): JobmanagerCommand {
     return this.#options.command;
   }

@@ -34,6 +34,8 @@ export interface ObservedHeartbeat {
   readonly silentSince: number | "unknown" | undefined;
   /** When a leader in failsafe mode last reported service. `silentSince` is not earlier. */
   readonly failsafeServedAt?: number;
+  /** The time since its last heartbeat, if it has missed one but does not count as silent yet; otherwise 0. */
+  readonly missedMs?: number;
 }
 
 export interface FollowedValues {
@@ -46,6 +48,8 @@ export interface FollowedValues {
   heartbeat?: ObservedHeartbeat;
   /** The state of the leader's command; absent if none is configured. */
   command?: LatestValue<CommandState>;
+  /** The cleanup after that command. Units have one also without a hook. */
+  afterStop?: () => { hasHook: boolean; isFailing: boolean };
   /** What the host check and the virtual IP addresses show about the service. */
   evidence?: readonly ServiceEvidence[];
 }

@@ -142,7 +142,8 @@ export class RunningMaster implements Running {
     const { services: { connection, zookeeper }, heartbeat, command, virtualIps } = this.components;
     const evidence = [hostCheck, virtualIps].flatMap((part) => part?.evidence ?? []);
     const values = { leader, connection, zookeeper, heartbeat, command: command?.state, evidence };
-    return this.#reporters.observer.follow(values, signal);
+    const afterStop = command && (() => command.afterStop);
+    return this.#reporters.observer.follow({ ...values, afterStop }, signal);
   }
 
   /** When the host check fails, the leader decides on a move immediately, instead of up to a second later. */

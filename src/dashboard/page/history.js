@@ -28,7 +28,8 @@ export function renderHistory(cluster, { nowMs, isCurrent }) {
       isActive: leadership.epoch === activeEpoch && !leadership.isForced,
       next: history[index - 1],
     }),
-    ...renderOutages(leadership, nowMs),
+    ...renderHook(leadership),
+    ...renderOutages(leadership, { nowMs, next: history[index - 1] }),
     renderGap(leadership),
     ...renderOmitted(leadership, nowMs),
   ]);
@@ -51,6 +52,23 @@ function summaryOf(history) {
     : `${count}; ${
       countText(unknown, "gap")
     } of unknown length; the others: median ${middle}, longest ${longest}`;
+}
+
+/** @param {PastLeadership} leadership */
+function renderHook(leadership) {
+  const { afterStop = "succeeded" } = leadership;
+  if (afterStop === "succeeded") return [];
+  const text = afterStop === "failed"
+    ? "Its after-stop hook had failed at the end"
+    : "Replaced without proof that its after-stop hook had succeeded";
+  return [
+    element(
+      "li",
+      { key: `hook of ${keyOf(leadership)}`, class: "gap long" },
+      mark("warning"),
+      text,
+    ),
+  ];
 }
 
 /** @param {PastLeadership} last */
@@ -94,10 +112,14 @@ function keyOf({ epoch, publishedAt, isForced }) {
 
 /**
  * @param {PastLeadership} leadership
- * @param {number} nowMs
+ * @param {{nowMs: number, next: PastLeadership | undefined}} view
  */
-function renderOutages(leadership, nowMs) {
-  return (leadership.outages ?? []).map(({ from, downMs, count, cause }, index) =>
+function renderOutages(leadership, { nowMs, next }) {
+  // The gap before the next leadership includes an outage that has lasted until then.
+  const outages = (leadership.outages ?? []).filter(({ until }) =>
+    until !== null || next === undefined || next.omitted
+  );
+  return outages.map(({ from, downMs, count, cause }, index) =>
     element(
       "li",
       { key: `outage ${index} of ${keyOf(leadership)}`, class: "gap long" },
@@ -134,7 +156,8 @@ function renderOmitted(leadership, nowMs) {
  * @param {PastLeadership} leadership
  */
 function renderGap(leadership) {
-  const { gapMs, cause } = leadership;
+  const { maxGapMs, cause } = leadership;
+  const gapMs = maxGapMs ?? leadership.gapMs;
   const key = `gap before ${keyOf(leadership)}`;
   if (cause === "first") {
     return element("li", { key, class: "gap" }, "The first leadership of this cluster");
@@ -145,7 +168,7 @@ function renderGap(leadership) {
     "li",
     { key, class: isLong ? "gap long" : "gap" },
     isLong && mark("warning"),
-    element("b", {}, length),
+    element("b", {}, maxGapMs === undefined ? length : `At most ${length}`),
     `${gapMs === null ? "" : " without service"}, ${REASONS[cause] ?? REASONS.unknown}`,
   );
 }

@@ -4,7 +4,7 @@ import type { HostPort } from "../../config/values/host_port.ts";
 import { WebClient } from "../../api/client/web_client.ts";
 import type { ResolveHost } from "#zookeeper";
 import { fields } from "../../base/json_document.ts";
-import { Finite, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
+import { Finite, orAbsent, orNull, Printable, tryParse, validItems } from "../../base/schema.ts";
 
 /** A leadership and the failover before it; every text is printable. */
 export type Failover = v.InferOutput<typeof Failover>;
@@ -16,6 +16,7 @@ const Failover = v.object({
   endedAt: orNull(Printable),
   /** The time without service before it; null if unknown. */
   gapMs: orNull(Finite),
+  maxGapMs: orAbsent(Finite),
   /** Why the leadership before it ended. */
   cause: v.fallback(Printable, "unknown"),
 });

@@ -122,6 +122,7 @@ async function watchElection(
     watch: new ElectionWatch({ layout, pause, wanted, audit, logger }),
     recorder: new HistoryWriter({
       path: layout.history,
+      lastServicePath: layout.lastService,
       acl: nodeAcl(zookeeper),
       node: () => own().status.node,
       ask: (leader, { signal }) => requestStatus(leader, { web, signal }),

@@ -63,6 +63,11 @@ export class Downtime {
     return [{ from, until: null, downMs: null, count: 1, cause }, ...this.#ended];
   }
 
+  /** The time since the last evidence of service. A leader that has lost its lease may have lost its clients, too. */
+  unprovenMs({ isLost }: { isLost: boolean }): number {
+    return Math.max(this.ms ?? 0, isLost ? this.#now() - this.#renewedAt : 0);
+  }
+
   /** If the command runs again in this leadership, the move was cancelled. */
   stopsForMove(): void {
     this.#isMoving = true;

@@ -2,9 +2,15 @@
 import type { Acl, ZooKeeper } from "#zookeeper";
 import { abandonAfter, aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { runTogether } from "../../base/async/run_together.ts";
-import type { LeaderInformation, Leadership, LeadershipEnd } from "../../election/leadership.ts";
+import {
+  isHeld,
+  type LeaderInformation,
+  type Leadership,
+  type LeadershipEnd,
+} from "../../election/leadership.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
   type LeadershipCause,
@@ -30,10 +36,13 @@ import type { FollowedValues, MasterObserver, ObservedHeartbeat } from "../maste
 import { type AskLeader, causeOf, endingOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
 import { Downtime, LASTING_STOP_MS, timeAgo } from "./downtime.ts";
+import { readServiceNote, writeServiceNote } from "./last_service.ts";
 
 export interface HistoryWriterOptions {
   /** The node that holds the history. */
   path: string;
+  /** See last_service.ts. */
+  lastServicePath: string;
   acl: readonly Acl[];
   /** This master, as in its status. */
   node: () => Pick<NodeStatus["node"], "host" | "webuiPort" | "pid" | "startedAt">;
@@ -41,6 +50,8 @@ export interface HistoryWriterOptions {
   ask?: AskLeader;
   /** How long writing may take. */
   limitMs?: number;
+  /** How often a leader notes that it serves. */
+  noteIntervalMs?: number;
 }
 
 type History = readonly PastLeadership[];
@@ -57,6 +68,8 @@ interface OwnLeadership {
   /** The history when it was last read or written; undefined until this leadership is in it. */
   history?: History;
   hasWarned?: boolean;
+  /** Its command and the after-stop hook have ended while the lease still held. */
+  hasStoppedInTime?: boolean;
 }
 
 /** A leadership whose end the history lacks. One that `wasListed` and is missing now was pushed out. */
@@ -68,6 +81,7 @@ interface LateEntry {
 /** Timeout for writing the end of a leadership. Its release does not wait for this write. */
 const ENDING_LIMIT_MS = 2000;
 const RETRY_MS = 5000;
+const NOTE_INTERVAL_MS = 10_000;
 const ANY_VERSION = -1;
 
 /** Errors are logged; leadership never waits for the history or ends because of it. */
@@ -84,6 +98,8 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   /** The node may have changed since it was read, or has no watch. */
   #isStale = true;
   #wasForced = false;
+  /** For how long heartbeats had been missing when the last leader disappeared. */
+  #missedMs = 0;
   #lastEnding: Promise<void> = Promise.resolve();
 
   constructor(options: HistoryWriterOptions) {
@@ -122,7 +138,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     if (own?.leadership !== leadership) return;
     this.#own = undefined;
     own.ended.abort();
-    const entry = finalEntry(own, end);
+    const entry = { ...finalEntry(own, end), ...this.#ownHook(own) };
     const writeLater = (): void => {
       const late = { entry, wasListed: own.history !== undefined };
       this.#late = [late, ...this.#late].slice(0, MAX_LEADERSHIPS);
@@ -158,6 +174,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       (signal) => command?.follow(observe, signal) ?? aborted(signal),
       ...evidence.map((test) => (signal: AbortSignal) => test.missingSince.follow(observe, signal)),
       (signal) => this.#recordAll(signal),
+      (signal) => this.#noteService(signal),
     ], signal);
   }
 
@@ -168,13 +185,45 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       since === undefined ? [] : { cause, since }
     );
     this.#own.downtime.observe(command?.value, failing);
+    const state = command?.value;
+    const isGone = state?.kind === "idle" || state?.kind === "waiting" && state.lastEnd.isGone;
+    this.#own.hasStoppedInTime = isGone && !this.#values?.afterStop?.().isFailing &&
+      (this.#own.hasStoppedInTime || isHeld(this.#own.leadership));
     this.#request();
+  }
+
+  /** Says nothing if the hook may have succeeded only after a takeover, as on a host that was frozen. */
+  #ownHook({ leadership, hasStoppedInTime }: OwnLeadership): Pick<PastLeadership, "afterStop"> {
+    const { hasHook, isFailing } = this.#values?.afterStop?.() ?? {};
+    if (isFailing) return { afterStop: "failed" };
+    return hasHook && (hasStoppedInTime || isHeld(leadership)) ? { afterStop: "succeeded" } : {};
+  }
+
+  async #noteService(signal: AbortSignal): Promise<void> {
+    const { lastServicePath: path, acl, logger, noteIntervalMs = NOTE_INTERVAL_MS } = this.#options;
+    while (true) {
+      await delay(untilTickMs(noteIntervalMs), { signal });
+      const own = this.#own;
+      // Until this leadership is in the history, the note of the previous one is still needed.
+      if (own?.history === undefined || own.downtime.ms !== undefined || !isHeld(own.leadership)) {
+        continue;
+      }
+      const note = { epoch: own.begun.epoch, at: timeAgo(0) };
+      await abandonAfter(
+        (signal) => writeServiceNote(own.leadership.fence!.zk, note, { path, acl, signal }),
+        { act: "Writing to ZooKeeper", timeoutMs: NOTE_INTERVAL_MS, signal },
+      ).catch((error) => logger.debug("could not note the time of service", { error }));
+    }
   }
 
   #leaderSeen(
     leader: LeaderInformation | undefined,
     heartbeat: ObservedHeartbeat | undefined,
   ): void {
+    const before = this.#leaderChange.value;
+    if (before && before.leaderSessionId !== leader?.leaderSessionId) {
+      this.#missedMs = heartbeat?.missedMs ?? 0;
+    }
     this.#failoverTimer.observe(leader, heartbeat?.silentSince, heartbeat?.failsafeServedAt);
     this.#leaderChange.set(this.#failoverTimer.leaderChange);
     this.#request();
@@ -264,10 +313,39 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       // A leader that has lost its lease, but not its session, stops serving long before it can withdraw.
       const isEndUnknown = isNewest && !this.#failoverTimer.sawSilence &&
         ["unknown", "zookeeper unavailable"].includes(cause);
-      const endedAt = isNewest && !isEndUnknown ? leaderChange.endedAt : null;
-      const gapMs = isEndUnknown || own.followsForced ? null : gapAfter(newest, leaderChange);
-      return withBegun(history, { ...own.begun, gapMs, cause }, { endedAt });
+      // The session of a crashed leader is closed only after its cleanup, which can take long.
+      const cleanupMs = cause === "crashed" ? this.#missedMs : 0;
+      const seenAt = isNewest && !isEndUnknown ? leaderChange.endedAt : null;
+      const endedAt = seenAt && new Date(Date.parse(seenAt) - cleanupMs).toISOString();
+      const seenMs = isEndUnknown || own.followsForced ? null : gapAfter(newest, leaderChange);
+      const begun = { ...own.begun, gapMs: seenMs === null ? null : seenMs + cleanupMs, cause };
+      if (newest?.ending !== null) return withBegun(history, begun, { endedAt });
+      const wasReleased = cause === "crashed" && seenAt !== null && !this.#failoverTimer.sawSilence;
+      // A master does not lead again before its own hook has succeeded.
+      const isSameMaster = newest.host === begun.host && newest.port === begun.port;
+      const isUnconfirmed = this.#values?.afterStop?.().hasHook && !wasReleased && !isSameMaster;
+      return withBegun(history, begun, {
+        endedAt,
+        ...isUnconfirmed && { afterStop: "unconfirmed" },
+        ...seenMs === null && !newest.isDown &&
+          await this.#lastService(newest, { zk: own.leadership.fence!.zk, signal }),
+      });
     };
+  }
+
+  /** The last evidence of service of a leader whose end this master has not observed. */
+  async #lastService(
+    { epoch }: PastLeadership,
+    { zk, signal }: { zk: ZooKeeper; signal: AbortSignal },
+  ): Promise<Pick<PastLeadership, "lastServedAt">> {
+    const note = await readServiceNote(zk, this.#options.lastServicePath, { signal });
+    // In failsafe mode, a leader cannot write notes, but calls the standbys.
+    const callAgeMs = monotonicNow() - (this.#values?.heartbeat?.failsafeServedAt ?? -Infinity);
+    const lastServedAt = [
+      ...note?.epoch === epoch ? [note.at] : [],
+      ...Number.isFinite(callAgeMs) ? [timeAgo(callAgeMs)] : [],
+    ].sort().at(-1);
+    return lastServedAt === undefined ? {} : { lastServedAt };
   }
 
   /** Adds what this master could not write as leader. An entry that must wait for its successor is kept. */
@@ -324,8 +402,15 @@ function entryOf(
 
 function finalEntry(own: OwnLeadership, end: LeadershipEnd): PastLeadership {
   const { leadership, downtime: { ms: stopMs, servedMs, isDown } } = own;
-  const entry = { ...entryOf(own), servedMs, ...end.wasKilled && { wasKilled: true } };
-  if (leadership.lost.aborted || end.kind === "ended" && end.wasLost) {
+  const isLost = leadership.lost.aborted || end.kind === "ended" && end.wasLost === true;
+  const lastServedAt = timeAgo(own.downtime.unprovenMs({ isLost }));
+  const entry = {
+    ...entryOf(own),
+    servedMs,
+    lastServedAt,
+    ...end.wasKilled && { wasKilled: true },
+  };
+  if (isLost) {
     // A daemon that was frozen learns only now that its guard has ended the service with the lease.
     const overdueMs = monotonicNow() - leadership.deadline();
     const unlistedMs = isDown ? 0 : stopMs ?? 0;

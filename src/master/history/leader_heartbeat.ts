@@ -4,6 +4,7 @@ import type { SessionSource } from "../../coordination/services.ts";
 import { delay } from "../../base/async/delay.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import { leaseBudget } from "../../election/lease.ts";
 import type { ObservedHeartbeat } from "../master_observer.ts";
 import { followByEachSession, type Watching, watchUntil } from "../../election/watch_loop.ts";
 
@@ -11,12 +12,15 @@ export interface LeaderHeartbeatOptions {
   source: SessionSource;
   /** The path of the cluster in ZooKeeper. */
   namespace: string;
+  tickTimeMs: number;
   logger: Logger;
   now?: () => number;
 }
 
 /** ZooKeeper answers a session in order, so the requests of a failover go first. */
 const AFTER_DELETION_MS = 50;
+/** The time for the writes of a heartbeat, and for reading them. */
+const BEAT_LATENCY_MS = 100;
 
 interface Heartbeats {
   /** The transaction that published the leader. */
@@ -64,6 +68,17 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
     const isOverdue = this.#now() - witnessed.at > connection!.negotiatedTimeoutMs / 2;
     const since = lapse?.since ?? (isOverdue ? witnessed.at : undefined);
     return since === undefined ? undefined : Math.max(since, this.failsafeServedAt);
+  }
+
+  get missedMs(): number {
+    if (this.silentSince !== undefined) return 0;
+    const sessionTimeoutMs = this.#read!.connection.negotiatedTimeoutMs;
+    const { beatIntervalMs } = leaseBudget({
+      sessionTimeoutMs,
+      tickTimeMs: this.#options.tickTimeMs,
+    });
+    const ageMs = this.#now() - Math.max(this.#heartbeats!.witnessed!.at, this.failsafeServedAt);
+    return ageMs > beatIntervalMs + BEAT_LATENCY_MS ? Math.round(ageMs) : 0;
   }
 
   get failsafeServedAt(): number {

@@ -73,7 +73,7 @@ Deno.test("the history contains the whole outage if the session of a frozen lead
   assert.ok(measuredS * 1000 > SHORT_SESSION_MS / 2, String(measuredS));
 });
 
-Deno.test("the history has no gap, instead of a short one, after a power failure of all hosts", async () => {
+Deno.test("the history has a bound, instead of a short gap, after a power failure of all hosts", async () => {
   await using cluster = await workerCluster({
     sessionTimeout: `${SHORT_SESSION_MS} ms`,
     conf: CONF,
@@ -81,14 +81,21 @@ Deno.test("the history has no gap, instead of a short one, after a power failure
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   await untilDocument(first, ({ history }) => history.length === 1);
+  {
+    await using zk = await connect(cluster.server.address, { signal });
+    await until(() => zk.exists("/flink/cluster_one/masterd/last-service", { signal }), Boolean);
+  }
   leader.signal("SIGSTOP");
   await cluster.server.kill();
+  const failedAt = Date.now();
   await leader.kill();
   await cluster.master(second).waitForLine(BOUND);
   // The session of the dead leader gets its whole timeout again.
   await cluster.server.restart();
   const { history } = await untilDocument(second, ({ history }) => history.length === 2);
   assert.deepEqual([history[0]!.gapMs, history[1]!.endedAt], [null, null]);
+  const servedAt = Date.parse(history[0]!.publishedAt) - history[0]!.maxGapMs!;
+  assert.ok(servedAt > Date.parse(history[1]!.publishedAt) && servedAt <= failedAt);
   const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
   assert.equal(metrics.get("masterd_failover_duration_seconds_count"), 0);
 });

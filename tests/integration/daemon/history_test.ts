@@ -101,3 +101,24 @@ for (const failsCommand of [false, true]) {
     assert.ok(Math.abs(listedMs - servedMs) < 4000, `${listedMs} ms listed, ${servedMs} ms served`);
   });
 }
+
+Deno.test("history has one row for a partition, and a trace of the hook that has failed in it", async () => {
+  await using cluster = await twoMasters(EXPIRING);
+  const { masters: [a, b] } = cluster;
+  for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
+    await master.configure(SETTINGS);
+    master.start();
+    await master.becomes(role);
+  }
+  const shows = (pattern: RegExp) =>
+    until(async () => (await b.home.run("history")).text, (text) => pattern.test(text));
+  await shows(/first/);
+  await Deno.writeTextFile(`${a.home.homeDir}/busy`, "");
+  await a.link.setMode("drop");
+  await shows(/warning: replaced without proof that its after-stop hook had succeeded/);
+  await a.link.setMode("pass");
+  const text = await shows(/warning: its after-stop hook had failed/);
+  await Deno.remove(`${a.home.homeDir}/busy`);
+  assert.match(text.split("\n")[1]!, / \d+ ms /);
+  assert.doesNotMatch(text, new RegExp(`^localhost:${a.port} .*\\n +outage .* - `, "m"));
+});

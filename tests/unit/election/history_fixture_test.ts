@@ -44,3 +44,15 @@ Deno.test("outages and omitted leaderships are further fields of format 1", () =
   assert.deepEqual(JSON.parse(new TextDecoder().decode(bytes)), stored);
   assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
 });
+
+const STORED_BY_0_4 = `{"format":1,"leaderships":[{"epoch":"9","host":"a","port":8081,
+"publishedAt":"2026-01-02T03:04:05.678Z","endedAt":null,"ending":null,"gapMs":null,"cause":"expired",
+"process":null,"outages":[],"lastServedAt":"2026-01-02T04:00:00.000Z","afterStop":"unconfirmed"}]}`;
+
+Deno.test("the last service and the state of the hook are further fields of format 1", () => {
+  const stored = JSON.parse(STORED_BY_0_4);
+  const { leaderships } = stored;
+  const bytes = encodeHistory(leaderships);
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(bytes)), stored);
+  assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
+});

@@ -22,6 +22,7 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
     failback: "/flink/cluster_one/masterd/failback",
     failsafe: "/flink/cluster_one/masterd/failsafe",
     history: "/flink/cluster_one/masterd/history",
+    lastService: "/flink/cluster_one/masterd/last-service",
     notify: "/flink/cluster_one/masterd/notify",
     audit: "/flink/cluster_one/masterd/audit",
   });

@@ -1,7 +1,14 @@
 import type { Configuration } from "../../../config/configuration.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { abandonAfter } from "../../../base/async/abortable.ts";
-import type { PastLeadership } from "../../../election/history.ts";
+import type { Outage, PastLeadership } from "../../../election/history.ts";
+import {
+  type BoundedLeadership,
+  gapText,
+  lastServiceMs,
+  openOutage,
+  withGapBounds,
+} from "../../../election/history_gaps.ts";
 import { readNewestHistory } from "../../../election/history_node.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import { StateError } from "../../../state/errors.ts";
@@ -21,7 +28,7 @@ export async function history(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const configuration = requireZooKeeper(loaded, "there is no history of leaderships");
   return await interruptible(context, async (signal) => {
-    const leaderships = await read(configuration, signal);
+    const leaderships = withGapBounds(await read(configuration, signal));
     if (context.options.flag("json")) context.print(JSON.stringify(leaderships.map(publicPart)));
     else if (leaderships.length === 0) context.printError("masterd: there has been no leader yet");
     else context.print(historyTable(leaderships, styleFor(context)));
@@ -46,37 +53,29 @@ async function read(
   );
 }
 
-export function historyTable(leaderships: readonly PastLeadership[], style: Style): string {
-  const rows = leaderships.flatMap(rowsOf);
+export function historyTable(leaderships: readonly BoundedLeadership[], style: Style): string {
+  const rows = leaderships.flatMap((one, index) =>
+    rowsOf(one, { previous: leaderships[index + 1], next: leaderships[index - 1] })
+  );
   const titles = ["LED BY", "EPOCH", "FROM", "UNTIL", "GAP BEFORE", "CAUSE", ""];
   return table(titles, rows, styledTitles(style));
 }
 
 /** The leadership, its outages, and the leaderships before it that have no entry. */
-function rowsOf(leadership: PastLeadership): string[][] {
-  const { epoch, publishedAt, endedAt, gapMs, cause, outages = [], omitted } = leadership;
-  const remarks = [
-    leadership.isForced && "forced takeover",
-    leadership.wasKilled && "warning: its command was killed at the end",
-  ].filter(Boolean).join("; ");
+function rowsOf(
+  leadership: BoundedLeadership,
+  { previous, next }: { previous?: PastLeadership; next?: PastLeadership },
+): string[][] {
+  const { epoch, publishedAt, endedAt, cause, outages = [], omitted } = leadership;
+  const servedAt = next && new Date(lastServiceMs(leadership)).toJSON();
+  const end = endedAt ?? (servedAt ? `after ${servedAt}` : "-");
+  const remarks = remarksOn(leadership, previous);
+  // The gap before the next leadership includes an outage that has lasted until then.
+  const isInGap = ({ until }: Outage): boolean =>
+    until === null && next !== undefined && !next.omitted;
   const rows = [
-    [formatHostPort(leadership), epoch, publishedAt, endedAt ?? "-", msText(gapMs), cause, remarks],
-    ...outages.map(({ from, until, downMs, count, cause }) => {
-      // A host check may test something other than the service.
-      const state = cause === "host check failed" ? "possibly down" : "down";
-      const length = downMs === null
-        ? ""
-        : `${state} for ${msText(downMs)}${count > 1 ? " in total" : ""}`;
-      return [
-        count > 1 ? `  ${count} outages` : "  outage",
-        "",
-        from,
-        until ?? "-",
-        "",
-        cause,
-        length,
-      ];
-    }),
+    [formatHostPort(leadership), epoch, publishedAt, end, gapText(leadership), cause, remarks],
+    ...outages.filter((one) => !isInGap(one)).map((one) => outageRow(one, next?.omitted?.from)),
   ];
   if (omitted === undefined) return rows;
   const { count, from, servedMs } = omitted;
@@ -84,12 +83,52 @@ function rowsOf(leadership: PastLeadership): string[][] {
   return [...rows, [`${count} more`, "", from, "-", "-", "repeated failures", served]];
 }
 
-function msText(ms: number | null): string {
-  return ms === null ? "-" : `${Math.round(ms)} ms`;
+function remarksOn(
+  { cause, omitted, isForced, wasKilled, afterStop }: PastLeadership,
+  previous: PastLeadership | undefined,
+): string {
+  const firstCause = previous && !omitted && openOutage(previous)?.cause;
+  // Each planned move begins with a stop, and each lost lease with the lack of ZooKeeper.
+  const implied = [cause, "command stopped", "zookeeper unavailable"];
+  return [
+    isForced && "forced takeover",
+    firstCause && !implied.includes(firstCause) && `the gap began with: ${firstCause}`,
+    wasKilled && "warning: its command was killed at the end",
+    afterStop === "failed" && "warning: its after-stop hook had failed at the end",
+    afterStop === "unconfirmed" &&
+    "warning: replaced without proof that its after-stop hook had succeeded",
+  ].filter(Boolean).join("; ");
 }
 
-function publicPart(leadership: PastLeadership) {
+/** `nextAt` is the start of the next leadership, if there is one. */
+function outageRow(
+  { from, until, downMs, count, cause }: Outage,
+  nextAt: string | undefined,
+): string[] {
+  // A host check may test something other than the service.
+  const state = cause === "host check failed" ? "possibly down" : "down";
+  const ms = downMs ?? Date.parse(nextAt ?? "") - Date.parse(from);
+  const length = ms >= 0
+    ? `${state} for ${msText(ms)}${count > 1 ? " in total" : ""}`
+    : `${state} since then`;
+  return [
+    count > 1 ? `  ${count} outages` : "  outage",
+    "",
+    from,
+    until ?? nextAt ?? "-",
+    "",
+    cause,
+    length,
+  ];
+}
+
+function msText(ms: number): string {
+  return `${Math.round(ms)} ms`;
+}
+
+function publicPart(leadership: BoundedLeadership) {
   const {
+    lastServedAt: _lastServed,
     ending: _,
     stopMs: _stop,
     servedMs: _served,

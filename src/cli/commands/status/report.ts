@@ -21,6 +21,7 @@ import {
 import type { WorkerCount } from "../../../diagnosis/collect/worker_count.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { ADD_COMMAND, lacksCommand } from "../../../diagnosis/preflight/missing_command.ts";
+import { gapText } from "../../../election/history_gaps.ts";
 import type { FilesStatus } from "../../../state/status.ts";
 import {
   type Cell,
@@ -293,11 +294,11 @@ function workerTable({ hosts, others }: WorkerCount, style: Style): string {
 }
 
 function failoverTable(failovers: readonly Failover[], style: Style): string {
-  const rows = failovers.map(({ host, port, epoch, publishedAt, gapMs, cause }) => [
+  const rows = failovers.map(({ host, port, epoch, publishedAt, gapMs, maxGapMs, cause }) => [
     port === null ? host : formatHostPort({ host, port }),
     epoch,
     publishedAt,
-    gapMs === null ? "-" : `${Math.round(gapMs)} ms`,
+    gapText({ gapMs, maxGapMs }),
     cause,
   ]);
   return table(["LED BY", "EPOCH", "FROM", "GAP BEFORE", "CAUSE"], rows, styledTitles(style));

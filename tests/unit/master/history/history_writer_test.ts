@@ -17,6 +17,7 @@ import {
   type PastLeadership,
 } from "../../../../src/election/history.ts";
 import type { MasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
+import type { FollowedValues } from "../../../../src/master/master_observer.ts";
 import type { CommandState } from "../../../../src/supervisor/command_state.ts";
 import { until } from "../../../support/until.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
@@ -33,13 +34,15 @@ const CONNECTED: ConnectionState = {
   sessionTimeoutMs: 4000,
 };
 const PATH = "/history";
+const NOTE = "/last-service";
 const NODE = { host: "b", webuiPort: 8082, pid: 20, startedAt: "2026-01-01T00:00:00.000Z" };
 const ENDED: LeadershipEnd = { kind: "ended" };
 
 /** A running HistoryWriter, and a leadership with epoch 8. */
 async function start(
-  { history = [led("7")], ...more }: Partial<HistoryWriterOptions> & {
+  { history = [led("7")], values, ...more }: Partial<HistoryWriterOptions> & {
     history?: readonly PastLeadership[];
+    values?: Partial<FollowedValues>;
   } = {},
 ) {
   const zk = new FakeZooKeeper(new FakeEnsemble().add("/latch/mine"), 0x1fn);
@@ -48,7 +51,7 @@ async function start(
   const ask = () => Promise.reject(new Deno.errors.ConnectionRefused());
   const { logger } = log;
   const recorder = new HistoryWriter({
-    ...{ path: PATH, acl: OPEN_ACL, node: () => NODE, logger, ask, ...more },
+    ...{ path: PATH, lastServicePath: NOTE, acl: OPEN_ACL, node: () => NODE, logger, ask, ...more },
   });
   const leader = new LatestValue<LeaderInformation | undefined>(undefined);
   const connection = new LatestValue<ConnectionState>(CONNECTED);
@@ -61,6 +64,7 @@ async function start(
       connection,
       command,
       evidence: [evidence],
+      ...values,
       zookeeper: { connected: () => Promise.resolve(zk.asZooKeeper) },
     },
     stop.signal,
@@ -351,4 +355,83 @@ Deno.test("HistoryWriter counts the time in which a stopping daemon stops its co
   recorder.leadershipEnded(leadership, ENDED);
   await recorder[Symbol.asyncDispose]();
   assert.ok(historyOf(zk)[0]!.stopMs! >= 50);
+});
+
+/** The history after the leader of epoch 7 has disappeared, and its port refuses connections. */
+async function afterCrash(values: Partial<FollowedValues>): Promise<readonly PastLeadership[]> {
+  await using started = await start({ values });
+  const former = { leaderSessionId: "7", address: "http://a:8081", details: { epoch: 7n } };
+  for (const seen of [former as LeaderInformation, undefined]) {
+    started.leader.set(seen);
+    await tick();
+  }
+  started.recorder.published(started.leadership);
+  started.see();
+  return await begun(started.zk);
+}
+
+Deno.test("HistoryWriter counts a slow cleanup after a crash toward the gap", async () => {
+  const [newest] = await afterCrash({ heartbeat: { silentSince: undefined, missedMs: 600_000 } });
+  assert.ok(newest!.gapMs! >= 600_000);
+});
+
+Deno.test("HistoryWriter doubts the hook of a former leader only if nobody has released its session", async () => {
+  for (
+    const [hasHook, silentSince, expected] of [[true, 0, "unconfirmed"], [
+      true,
+      undefined,
+      undefined,
+    ], [false, 0, undefined]] as const
+  ) {
+    const afterStop = () => ({ hasHook, isFailing: false });
+    const [, former] = await afterCrash({ afterStop, heartbeat: { silentSince } });
+    assert.equal(former!.afterStop, expected);
+  }
+});
+
+Deno.test("HistoryWriter confirms its own hook only if that has succeeded within the lease", async () => {
+  for (
+    const [isFailing, isLate, expected] of [[true, false, "failed"], [false, false, "succeeded"], [
+      false,
+      true,
+      undefined,
+    ]] as const
+  ) {
+    await using started = await start({
+      values: { afterStop: () => ({ hasHook: true, isFailing }) },
+    });
+    const { recorder, zk, leadership, command } = started;
+    command.set({ kind: "stopping", pid: 1 });
+    recorder.published(leadership);
+    started.see();
+    await begun(zk);
+    if (isLate) leadership.lose("expired");
+    command.set({ kind: "idle" });
+    await tick();
+    leadership.lose("expired");
+    recorder.leadershipEnded(leadership, ENDED);
+    const [own] = await until(() => historyOf(zk), ([own]) => own!.endedAt !== null);
+    assert.equal(own!.afterStop, expected);
+  }
+});
+
+Deno.test("HistoryWriter takes the last service from the note of the former leader, and then writes its own", async () => {
+  const at = "2026-02-01T00:00:00.000Z";
+  for (
+    const [stored, expected] of [[`{"epoch":"7","at":"${at}"}`, at], [
+      `{"epoch":"6","at":"${at}"}`,
+      undefined,
+    ], ["{", undefined]]
+  ) {
+    await using started = await start({ noteIntervalMs: 5, values: { command: undefined } });
+    const { zk } = started;
+    zk.ensemble.put(NOTE, { data: new TextEncoder().encode(stored) });
+    started.recorder.published(started.leadership);
+    started.see();
+    assert.equal((await begun(zk))[1]!.lastServedAt, expected);
+    await until(
+      () => new TextDecoder().decode(zk.ensemble.tree.get(NOTE)!.data),
+      (text) => text.includes('"epoch":"8"'),
+    );
+  }
 });

@@ -22,13 +22,14 @@ function start() {
   const { logger } = recordedLog();
   const heartbeatListeners = new Set<HeartbeatListener>();
   const source = { connected: () => Promise.resolve(zk.asZooKeeper), heartbeatListeners };
-  const options = { source, namespace: NAMESPACE, logger, now: () => clock.ms };
+  const options = { source, namespace: NAMESPACE, tickTimeMs: 500, logger, now: () => clock.ms };
   const heartbeat = new LeaderHeartbeat(options);
   const stop = new AbortController();
   const following = heartbeat.follow(stop.signal);
   return {
     nodes,
     zk,
+    heartbeat,
     /** Writes a heartbeat, and reports it as eviction does. */
     beat(name: string, version: number): void {
       nodes.put(`${masters}/${name}`, { version });
@@ -125,4 +126,14 @@ Deno.test("LeaderHeartbeat forgets an outage of ZooKeeper that the leader has ou
     silences.push(await at(ms, () => started.beat("leader", index + 1)));
   }
   assert.deepEqual(silences, [undefined, 1000, 1000, undefined]);
+});
+
+Deno.test("LeaderHeartbeat notices a missed heartbeat long before the leader counts as silent", async () => {
+  await using started = start();
+  await started.at(0);
+  await started.at(1000, () => started.beat("leader", 1));
+  for (const [ms, missedMs] of [[1300, 0], [3000, 2000], [7000, 0]] as const) {
+    await started.at(ms);
+    assert.equal(started.heartbeat.missedMs, missedMs);
+  }
 });

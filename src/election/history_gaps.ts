@@ -1,0 +1,45 @@
+/** Bounds the gaps that no master has measured. The bounds compare the wall clocks of two hosts, and are for display only. */
+import type { Outage, PastLeadership } from "./history.ts";
+
+export type BoundedLeadership = PastLeadership & {
+  /** The longest that the gap before it can have been. Present only if `gapMs` is unknown, or lacks a part. */
+  maxGapMs?: number;
+};
+
+/** Two masters date the start of one outage differently, by a heartbeat and by the offset of their clocks. */
+const SAME_START_MS = 2000;
+
+/** Readers calculate the bounds, because a former leader can complete its entry long after its successor has begun. */
+export function withGapBounds(history: readonly PastLeadership[]): BoundedLeadership[] {
+  return history.map((one, index) => {
+    const previous = history[index + 1];
+    if (previous === undefined) return one;
+    const maxGapMs = Date.parse(one.publishedAt) - lastServiceMs(previous);
+    if (one.gapMs === null) return maxGapMs > 0 ? { ...one, maxGapMs } : one;
+    const mayLackPart = previous.ending === null && openOutage(previous) && !one.omitted;
+    return mayLackPart && maxGapMs > one.gapMs + SAME_START_MS ? { ...one, maxGapMs } : one;
+  });
+}
+
+/** The outage that has not ended in this leadership. */
+export function openOutage({ outages }: PastLeadership): Outage | undefined {
+  return outages?.find(({ until }) => until === null);
+}
+
+/** When a leadership is last known to have served, since 1970; NaN if its times are invalid. */
+export function lastServiceMs(past: PastLeadership): number {
+  const { lastServedAt = openOutage(past)?.from, ending, endedAt, stopMs = 0 } = past;
+  if (lastServedAt === undefined && ending !== null && endedAt !== null) {
+    return Date.parse(endedAt) - stopMs;
+  }
+  const upSince = past.outages?.[0]?.until ?? past.publishedAt;
+  return Math.max(Date.parse(upSince), Date.parse(lastServedAt ?? upSince));
+}
+
+/** The gap before a leadership, for a table. */
+export function gapText(
+  { gapMs, maxGapMs }: Pick<BoundedLeadership, "gapMs" | "maxGapMs">,
+): string {
+  if (maxGapMs !== undefined) return `at most ${Math.ceil(maxGapMs)} ms`;
+  return gapMs === null ? "-" : `${Math.round(gapMs)} ms`;
+}
