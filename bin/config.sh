@@ -8,12 +8,14 @@
 # POSIXLY_CORRECT and BASH_ENV may have changed these settings.
 set +o posix
 IFS=$' \t\n'
+# The options of this shell must not reach others. `builtin` bypasses the functions that the caller has exported.
+export -n SHELLOPTS BASHOPTS
 
-home="$(cd -P -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.." && pwd)"
+home="$(builtin cd -P -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/.." && builtin pwd)"
 # deploy-cluster.sh installs into versions/ID and links `current` to it; `home` is the directory that contains both.
 if [[ ${home} == */versions/* && -L ${home%/*/*}/current && ${home%/*} == */versions ]]; then home="${home%/*/*}"; fi
 # No program of Deno starts in a deleted directory.
-pwd -P >/dev/null 2>&1 || cd -- "${home}" || exit
+builtin pwd -P >/dev/null 2>&1 || builtin cd -- "${home}" || exit
 # A package has no configuration or state in its directory: masterd finds them as for any other command.
 [[ -f ${home}/PACKAGE ]] || export MASTERD_HOME="${home}"
 

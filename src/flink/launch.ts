@@ -21,7 +21,7 @@ const RELAY_SETTINGS = [
 ];
 /** The lease prevents a second leader instead. */
 const LEASE_SETTING = `${KEYS.tolerateSuspendedConnections.name}=true`;
-const LAUNCHER = ["bash", "-c", withoutComments(script), "masterd-flink"] as const;
+const LAUNCHER = ["bash", "-pc", withoutComments(script), "masterd-flink"] as const;
 
 /** How a daemon is started, so that it behaves as under Flink's scripts and leaves no files behind. */
 export class Launch {

@@ -46,7 +46,15 @@ export function daemonCommand(
     if (kind !== "server") args.push(...installation.properties.flatMap((text) => ["-D", text]));
   }
   const script = `${programDirOf(installation)}/bin/${SCRIPTS[kind]}`;
-  const argv = [`MASTERD_DAEMON_HOST=${host.name}`, ...variables, "bash", script, verb, ...args];
+  const argv = [
+    `MASTERD_DAEMON_HOST=${host.name}`,
+    ...variables,
+    "bash",
+    "-p",
+    script,
+    verb,
+    ...args,
+  ];
   return {
     host,
     precondition: requireInstallation(installation),
@@ -57,7 +65,7 @@ export function daemonCommand(
 /** The shell command that runs the masterd of a host. */
 export function masterdCommand(args: readonly string[], installation: Installation): string {
   const script = 'source "$0" && find_binary && exec "$MASTERD_BIN" "$@"';
-  const argv = ["bash", "-c", script, configScript(installation), ...args];
+  const argv = ["bash", "-pc", script, configScript(installation), ...args];
   return `${requireInstallation(installation)}; ${inCluster(argv, installation)}`;
 }
 

@@ -139,11 +139,10 @@ export function spawnShell(
     stdin?: "null" | "piped";
   },
 ): Deno.ChildProcess {
-  const remoteCommand = `/bin/bash ${isLogin ? "-lc" : "-c"} ${quoted(script)}`;
   // `timeout 0` has no limit, but creates a process group and passes signals to all of it. Daemons leave the group.
   const [program, args] = host.isLocal
     ? ["timeout", ["-k", "4", "0", "bash", "-c", script]]
-    : ["ssh", [...sshArguments(host, ssh.options), "--", remoteCommand]];
+    : ["ssh", [...sshArguments(host, ssh.options), "--", remoteCommand(script, { isLogin })]];
   try {
     return new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
   } catch (cause) {
@@ -156,6 +155,20 @@ export function spawnShell(
       cause,
     });
   }
+}
+
+/**
+ * The line for the user's shell on another host. Even within quotes, tcsh accepts no line break and expands `!`, and
+ * fish changes `\\`. A second Bash runs the script, without the options, aliases and functions of the profile. It
+ * passes exported functions and BASH_ENV on for the operator's programs, so each Bash that it starts needs -p, too.
+ */
+export function remoteCommand(script: string, { isLogin }: { isLogin: boolean }): string {
+  const escaped = script.replace(
+    /[\n!\\']/g,
+    (character) => `\\x${character.charCodeAt(0).toString(16).padStart(2, "0")}`,
+  );
+  const bash = "env -u SHELLOPTS -u BASHOPTS -u POSIXLY_CORRECT /bin/bash --norc -pc";
+  return `/bin/bash ${isLogin ? "-lc" : "-c"} ${quoted(`exec /usr/bin/${bash} $'${escaped}'`)}`;
 }
 
 /** Ends a call with SIGTERM, and with SIGKILL if that does not help. */

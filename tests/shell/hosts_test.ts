@@ -183,7 +183,7 @@ Deno.test("scripts work with login shells that do or do not follow POSIX", async
     const { code, errors } = await cluster.run(script, [], environment);
     assert.deepEqual([code, errors], [0, ""]);
   }
-  for (const call of await cluster.calls()) assert.doesNotMatch(call, / -p /);
+  for (const call of await cluster.calls()) assert.doesNotMatch(call.split(" -- ")[0]!, / -p /);
 });
 
 for (const end of ["exit 0", "exec true"]) {

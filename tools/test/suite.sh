@@ -56,7 +56,7 @@ needed_tools() {
     --for "tests of the recipes" /usr/sbin/haproxy=haproxy /usr/sbin/nginx=nginx redis-server=redis-server \
     /usr/share/doc/postgresql=postgresql \
     --for "tests of the web page" chromium-headless-shell=chromium-headless-shell \
-    --for "tests of shell completion" zsh=zsh fish=fish
+    --for "tests of shell completion" zsh=zsh fish=fish --for "tests of login shells" tcsh=tcsh
   "${tools}/zookeeper.sh" locate >/dev/null
 }
 

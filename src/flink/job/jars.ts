@@ -111,5 +111,5 @@ function sumsAndPaths(jars: Jars): string[] {
 }
 
 function command(...args: string[]): string[] {
-  return ["bash", "-c", withoutComments(script), "masterd-jars", ...args];
+  return ["bash", "-pc", withoutComments(script), "masterd-jars", ...args];
 }

@@ -65,7 +65,7 @@ export function tracesCommand(application: Application, flink: FlinkInstallation
   const { checkpoints, savepoints } = stateDirectories(application, flink);
   const directories = [checkpoints, savepoints].map((url) => url && localPath(url, flink) || "");
   const args = [application.jobId, application.id, flink.configuration.env.logDir, ...directories];
-  return ["bash", "-c", withoutComments(script), "masterd-traces", ...args];
+  return ["bash", "-pc", withoutComments(script), "masterd-traces", ...args];
 }
 
 /** The lines may be those of several hosts. */

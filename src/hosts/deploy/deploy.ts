@@ -231,7 +231,7 @@ export async function deployConfiguration(
   const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
   const record = writeSerialCommand(serial, { directory, prefix });
   await writeOwnSerial(record, operation);
-  const script = `${prefix} bash -c ${
+  const script = `${prefix} bash -pc ${
     quoted(withoutComments(receiveScript))
   } masterd ${directory} && ${record}`;
   await calls.forEach(

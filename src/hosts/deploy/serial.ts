@@ -45,7 +45,7 @@ export function writeSerialCommand(
   const script = 'new=$(mktemp "$1.XXXXXX") && echo "$2" >"$new" && chmod 644 "$new" && ' +
     'sync "$new" && mv -fT "$new" "$1"';
   const line = quoted(`deployment ${number} from ${source}`);
-  return `${prefix} sh -c ${quoted(script)} masterd ${directory}/${SERIAL_FILE} ${line}`;
+  return `${prefix} bash -pc ${quoted(script)} masterd ${directory}/${SERIAL_FILE} ${line}`;
 }
 
 export async function readOwnSerial(directory: string): Promise<Serial | undefined> {

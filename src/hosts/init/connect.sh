@@ -6,7 +6,7 @@ echo
 while (($# > 0)); do
   id=$1 address=$2 port=$3 question=$4
   shift 4
-  echo "masterd-port $id $(LC_ALL=C timeout 8 bash -c "$attempt" "$address" "$port" "$question" 2>&1 | tr -c '[:print:]' ' ')" &
+  echo "masterd-port $id $(LC_ALL=C timeout 8 bash -pc "$attempt" "$address" "$port" "$question" 2>&1 | tr -c '[:print:]' ' ')" &
   attempts+=($!)
 done
 wait "${attempts[@]}"

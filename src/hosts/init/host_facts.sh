@@ -10,7 +10,7 @@ check_sandbox() { # VARIABLE FILE
   local hidden='^/(home|root|run/user|tmp|var/tmp)/'
   if [[ $2 =~ $hidden || $(readlink -f -- "$2") =~ $hidden ]]; then
     fact hidden "$1"
-  elif [[ $(setpriv --reuid masterd --regid masterd --init-groups bash -c "[[ -r \$0 ]] || echo no" "$2" 2>/dev/null </dev/null) ]]; then
+  elif [[ $(setpriv --reuid masterd --regid masterd --init-groups bash -pc "[[ -r \$0 ]] || echo no" "$2" 2>/dev/null </dev/null) ]]; then
     fact hidden "$1"
   fi
 }
@@ -29,7 +29,7 @@ for name in "${names[@]}"; do
   lookups+=($!)
 done
 wait "${lookups[@]}"
-grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while read -r _ address _; do fact port "${address#*:}"; done
+grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while TMOUT=0 read -r _ address _; do fact port "${address#*:}"; done
 for directory in "${directories[@]}"; do
   parent=$(existing "$directory")
   [[ -d $parent && -w $parent ]] || fact unwritable "$directory"

@@ -18,7 +18,7 @@ ask_neighbors() { # ADDRESS [INTERFACE]
   done
 }
 
-network_fact() { ip "$@" 2>/dev/null | while read -r line; do fact network "$line"; done; }
+network_fact() { ip "$@" 2>/dev/null | while TMOUT=0 read -r line; do fact network "$line"; done; }
 
 inspect_address() { # ADDRESS [INTERFACE]
   # The same link-local address on another interface is no conflict.

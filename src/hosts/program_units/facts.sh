@@ -31,6 +31,6 @@ for unit; do
   case ${unit} in *.mount) echo "Automount=$(systemctl show --value -p LoadState -- "${unit%.mount}.automount")" ;; esac
   printf 'NoAutoMounts='
   systemctl list-dependencies --all --plain --full -- "${unit}" | grep -o '[^ ]*\.mount$' | sort -u |
-    while read -r mount; do if has_noauto "${mount}"; then printf '%s ' "${mount}"; fi; done
+    while TMOUT=0 read -r mount; do if has_noauto "${mount}"; then printf '%s ' "${mount}"; fi; done
   echo
 done

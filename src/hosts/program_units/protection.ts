@@ -122,7 +122,7 @@ async function removeProtection(
   operation: Operation,
 ): Promise<void> {
   const command =
-    `$([ "$(id -u)" = 0 ] || echo sudo -n) sh -c 'rm "$0" && systemctl daemon-reload' ${
+    `$([ "$(id -u)" = 0 ] || echo sudo -n) sh -c 'command rm "$0" && systemctl daemon-reload' ${
       quoted(dropInPath(Name!))
     }`;
   const { failure } = await runShell(host, command, operation);
@@ -168,8 +168,8 @@ async function readUnitFacts(
   operation: Operation,
 ): Promise<UnitFacts | undefined> {
   const argv = [
-    "sh",
-    "-c",
+    "bash",
+    "-pc",
     withoutComments(script),
     "masterd-units",
     operation.installation.confDir,

@@ -1,5 +1,6 @@
 import { normalPriority } from "../../os/priority.ts";
 import { trySignal } from "../../os/processes.ts";
+import { shellSettings } from "../../os/shell_settings.ts";
 import type { Confinement } from "../launch/confinement.ts";
 import { encodeLaunch, type Launch, launcherCall, launchProblem } from "../launch/launch_script.ts";
 import type { HostTools } from "../launch/shell.ts";
@@ -28,7 +29,7 @@ export class GuardedCommand {
     const [program, ...args] = [...normalPriority(), ...argv];
     this.#child = new Deno.Command(program!, {
       args,
-      env: { ...env, MASTERD_WORKLOAD_ID: workload.id },
+      env: { ...shellSettings(), ...env, MASTERD_WORKLOAD_ID: workload.id },
       detached: true,
       stdin: "piped",
       stdout: "piped",

@@ -1,4 +1,5 @@
 import { readProcess, trySignal } from "../../os/processes.ts";
+import { shellSettings } from "../../os/shell_settings.ts";
 import type { Argv } from "../command_options.ts";
 import { dyingWithParent, type HostTools, shellArgv } from "./shell.ts";
 import type { Workload } from "../workload/workload.ts";
@@ -43,7 +44,7 @@ export class ForegroundCommand implements Disposable {
     ]);
     this.#child = new Deno.Command(program, {
       args,
-      env: { ...environment, MASTERD_WORKLOAD_ID: id },
+      env: { ...shellSettings(), ...environment, MASTERD_WORKLOAD_ID: id },
       // Without the process group of the terminal, the command could not read from it.
       detached: !this.#hasTerminal,
       stdin: "inherit",

@@ -14,7 +14,7 @@ exec 2>/dev/null
 if [ -n "$1" ]; then echo $$ >"$1/cgroup.procs"; fi
 shift
 unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE
-unset MASTERD_OWN_NICE
+unset MASTERD_OWN_NICE MASTERD_SHELL_SETTINGS
 
 # Reads the next string into masterd_text.
 next() {
@@ -45,7 +45,7 @@ while [ "$#" -lt "$masterd_left" ]; do
   set -- "$@" "$masterd_text"
 done
 
-if [ -n "$masterd_directory" ] && ! cd -- "$masterd_directory" >/dev/null; then refuse 5; fi
+if [ -n "$masterd_directory" ] && ! CDPATH='' cd -- "$masterd_directory" >/dev/null; then refuse 5; fi
 require_program "$1"
 exec <>"$masterd_input" || exit
 unset masterd_input masterd_text masterd_line masterd_directories masterd_directory masterd_left

@@ -7,6 +7,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { NICE_VARIABLE, normalPriority } from "../../os/priority.ts";
 import { mayBeNewer, setLockLimit, trySignal } from "../../os/processes.ts";
+import { SHELL_SETTINGS_VARIABLE, shellSettings } from "../../os/shell_settings.ts";
 import type { Argv } from "../command_options.ts";
 import { killAtExit } from "./script_killer.ts";
 import { ScriptOutput } from "./script_output.ts";
@@ -43,8 +44,9 @@ export interface ScriptOptions {
  * which may be on a dead file server. Without the variables, the script cannot be taken for its daemon.
  */
 const LAUNCHER = "exec 2>&1; unset NOTIFY_SOCKET WATCHDOG_USEC WATCHDOG_PID MASTERD_UNIT " +
-  `MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE ${NICE_VARIABLE}; ` +
-  'cd -- "$1" || exit; shift; exec "$@"';
+  `MASTERD_LOG_FILE MASTERD_READY_FILE MASTERD_SESSION_FILE ${NICE_VARIABLE} ${SHELL_SETTINGS_VARIABLE}; ` +
+  // The caller may have exported a function with this name.
+  'command cd -- "$1" || exit; shift; exec "$@"';
 /** A process that hangs in a system call survives SIGKILL, and must not hold up the caller. */
 const EXIT_LIMIT_MS = 1000;
 const OUTPUT_LIMITS_MS = { unused: 5, needed: 200 };
@@ -82,7 +84,7 @@ function spawn({ argv, environment, cwd = "", input }: Script, id: string): Deno
   const child = new Deno.Command("sh", {
     args: ["-c", LAUNCHER, "masterd-script", resolve(cwd), ...normalPriority(), ...argv],
     cwd: "/",
-    env: { ...environment, MASTERD_WORKLOAD_ID: id },
+    env: { ...shellSettings(), ...environment, MASTERD_WORKLOAD_ID: id },
     detached: true,
     stdin: input === undefined ? "null" : "piped",
     stdout: "piped",

@@ -2,6 +2,7 @@ import { abandonAfter } from "../../../base/async/abortable.ts";
 import { LatestValue } from "../../../base/async/latest_value.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { signalChild } from "../../../os/processes.ts";
+import { shellSettings } from "../../../os/shell_settings.ts";
 import { LocalFileError } from "../../errors.ts";
 import { leaderEnvironment } from "./leader_text.ts";
 
@@ -60,7 +61,8 @@ export class ExecCommand {
 
 function start([program, ...args]: readonly string[], env: Record<string, string>) {
   try {
-    return new Deno.Command(program!, { args, env, stdin: "null" }).spawn();
+    return new Deno.Command(program!, { args, env: { ...shellSettings(), ...env }, stdin: "null" })
+      .spawn();
   } catch (cause) {
     throw new LocalFileError(`Cannot start ${program}: ${(cause as Error).message}`, { cause });
   }
