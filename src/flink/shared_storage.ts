@@ -58,6 +58,8 @@ async function runScript(args: readonly string[]): Promise<string[]> {
   const { success, stdout, stderr } = await new Deno.Command("sh", {
     args: ["-c", withoutComments(script), "masterd-storage", ...args],
     stdin: "null",
+    // Later than the check, which names the cause.
+    signal: AbortSignal.timeout(2 * CHECK_TIMEOUT_MS),
   }).output();
   const lines = (bytes: Uint8Array) => new TextDecoder().decode(bytes).split("\n").filter(Boolean);
   if (!success) throw new Error(lines(stderr).at(-1)?.replace(/^.*: /, ""));

@@ -2,6 +2,7 @@
 import { dirname, resolve } from "node:path";
 import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
+import { TimeLimit } from "../../base/async/time_limit.ts";
 import { fields, parseObject } from "../../base/json_document.ts";
 import {
   type Application,
@@ -18,6 +19,7 @@ import { parseTraces, tracesCommand } from "./traces.ts";
 type Options = { flink: FlinkInstallation; signal: AbortSignal };
 
 const TIMEOUT_MS = 10_000;
+const JAR_TIMEOUT_MS = 600_000;
 const JAR_INTERVAL_MS = 5000;
 const OUTCOMES = new Map<unknown, ApplicationEnd["outcome"]>([
   ["SUCCEEDED", "finished"],
@@ -60,7 +62,7 @@ export async function followJars(
   const follow = (jars: Jars = {}) =>
     Object.keys(jars).forEach((path) => paths.add(path).add(dirname(path)));
   follow(application.program?.jars);
-  // Without a time limit: a file server that hangs must not collect threads and processes.
+  // No step is abandoned: a file server that hangs must not collect threads and processes.
   for (let known = "";; await delay(JAR_INTERVAL_MS, { signal })) {
     let stamp = "";
     for (const path of paths) {
@@ -71,7 +73,10 @@ export async function followJars(
       stamp += `${info?.ino} ${info?.size} ${info?.ctime?.getTime()}\n`;
     }
     if (stamp === known) continue;
-    const list = async () => await new Deno.Command(program!, { args, signal }).output();
+    const list = async () => {
+      using limit = new TimeLimit({ ms: JAR_TIMEOUT_MS, signal });
+      return await new Deno.Command(program!, { args, signal: limit.signal }).output();
+    };
     const result = await abortable(list().catch(() => undefined), signal);
     if (!result?.success) continue;
     known = stamp;

@@ -1,5 +1,6 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_FAILED } from "../../base/exit_codes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { currentUser } from "../../os/user_name.ts";
@@ -134,6 +135,8 @@ async function awaitReady(
   return { reason: `it was not ready within ${timeoutMs / 1000} seconds`, exitCode: EXIT_FAILED };
 }
 
+const CHECK_TIMEOUT_MS = 60_000;
+
 /** Creates a directory and checks that it is writable. After a first start as root, it belongs to root. */
 async function requireDirectory(path: string): Promise<void> {
   await Deno.mkdir(path, { recursive: true }).catch((cause) => {
@@ -141,7 +144,12 @@ async function requireDirectory(path: string): Promise<void> {
   });
   // Creating a file as a test would leave it behind if the start is killed.
   const args = ["-c", '[ -w "$0" ] && [ -x "$0" ] || stat -L -c %U -- "$0"', path];
-  const { stdout } = await new Deno.Command("sh", { args }).output();
+  const { stdout } = await abandonAfter(
+    (signal) => new Deno.Command("sh", { args, signal }).output(),
+    { act: "the check", timeoutMs: CHECK_TIMEOUT_MS },
+  ).catch((cause) => {
+    throw new OperationError(`Cannot use the directory ${path}: ${cause.message}`, { cause });
+  });
   const owner = new TextDecoder().decode(stdout).trim();
   if (owner === "") return;
   const user = await currentUser() ?? Deno.uid();

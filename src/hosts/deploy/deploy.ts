@@ -1,3 +1,4 @@
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_NO_PROGRAM } from "../../base/exit_codes.ts";
 import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -218,7 +219,13 @@ export async function deployConfiguration(
   // The checksum of gzip detects an incomplete transfer.
   const args = ["tar", "-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
   // With env, a missing tar is a message like its other errors.
-  const { success, stdout, stderr } = await new Deno.Command("env", { args, signal }).output();
+  const { success, stdout, stderr } = await abandonAfter(
+    (signal) => new Deno.Command("env", { args, signal }).output(),
+    { act: "tar", timeoutMs: operation.ssh.timeoutMs, signal },
+  ).catch((cause) => {
+    signal.throwIfAborted();
+    throw new OperationError(`Cannot read ${confDir}: ${cause.message}`, { cause });
+  });
   if (!success) {
     throw new OperationError(`Cannot read ${confDir}: ${new TextDecoder().decode(stderr).trim()}`);
   }

@@ -105,7 +105,7 @@ export async function call(
 ): Promise<string> {
   const seconds = timeoutMs / 1000;
   const child = new Deno.Command("timeout", {
-    args: ["--foreground", `${seconds}`, ...argv],
+    args: ["--foreground", "--kill-after=5", `${seconds}`, ...argv],
     cwd,
     stdin: "piped",
     stdout: "piped",

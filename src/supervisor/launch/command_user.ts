@@ -1,3 +1,4 @@
+import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Argv } from "../command_options.ts";
 
 /** Resolved once, so that a failover does not depend on a directory server. */
@@ -69,8 +70,10 @@ export function asUser({ name, uid, gid, groups, home }: CommandUser): Argv {
 }
 
 async function outputOf([program, ...args]: Argv): Promise<string> {
-  const signal = AbortSignal.timeout(LIMIT_MS);
-  const { success, stdout, stderr } = await new Deno.Command(program, { args, signal }).output();
+  const { success, stdout, stderr } = await abandonAfter(
+    (signal) => new Deno.Command(program, { args, signal }).output(),
+    { act: program, timeoutMs: LIMIT_MS },
+  );
   const text = new TextDecoder().decode(success ? stdout : stderr).trim();
   if (success) return text;
   throw new Error(text || `${program} failed`);

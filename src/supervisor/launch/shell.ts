@@ -1,3 +1,4 @@
+import { abandonAfter } from "../../base/async/abortable.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import type { Argv } from "../command_options.ts";
 
@@ -9,12 +10,14 @@ export interface HostTools {
   bash?: string;
 }
 
+const SEARCH_TIMEOUT_MS = 60_000;
+
 export async function findHostTools(): Promise<HostTools> {
-  const { success, stdout } = await new Deno.Command("sh", {
-    args: ["-c", "command -v bash; exec setpriv --pdeathsig KILL -- true"],
-    stdin: "null",
-    stderr: "null",
-  }).output();
+  const args = ["-c", "command -v bash; exec setpriv --pdeathsig KILL -- true"];
+  const { success, stdout } = await abandonAfter(
+    (signal) => new Deno.Command("sh", { args, stdin: "null", stderr: "null", signal }).output(),
+    { act: "Looking for bash and setpriv", timeoutMs: SEARCH_TIMEOUT_MS },
+  );
   const bash = new TextDecoder().decode(stdout).trim() || undefined;
   return { hasParentDeathSignal: success, bash };
 }

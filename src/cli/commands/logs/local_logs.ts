@@ -1,9 +1,11 @@
 import { join } from "node:path";
+import { abandonAfter } from "../../../base/async/abortable.ts";
 import { readLines } from "../../../base/text/lines.ts";
 import { FLINK_LOG_FILES, SUPERVISED_IDENT } from "../../../flink/distribution.ts";
 import { type LogLine, timeOf } from "./log_line.ts";
 import { ignoreMissing } from "../../../os/files.ts";
 
+const READ_TIMEOUT_MS = 600_000;
 const SUPERVISED_LOG = new RegExp(
   `^${SUPERVISED_IDENT}-.*[-_](\\d+)-(standalonesession|standalonejob|taskexecutor)-`,
 );
@@ -25,14 +27,17 @@ export async function readLocalLogs(
 ): Promise<void> {
   const files = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
   if (files.length === 0) throw new Error(`there are no log files in ${logDir}`);
-  await Promise.all(files.map(async ({ name, daemon }) => {
-    let at: number | undefined;
-    for await (const text of tail(join(logDir, name), selection, signal)) {
-      // A line without a time, such as one of a stack trace, belongs to the one before it.
-      at = timeOf(text) ?? at;
-      show({ at, host, daemon, text });
-    }
-  }));
+  const read = (signal: AbortSignal) =>
+    Promise.all(files.map(async ({ name, daemon }) => {
+      let at: number | undefined;
+      for await (const text of tail(join(logDir, name), selection, signal)) {
+        // A line without a time, such as one of a stack trace, belongs to the one before it.
+        at = timeOf(text) ?? at;
+        show({ at, host, daemon, text });
+      }
+    }));
+  if (selection.isFollowing) await read(signal);
+  else await abandonAfter(read, { act: "reading", timeoutMs: READ_TIMEOUT_MS, signal });
 }
 
 /** The current log files of this host. The directory can be shared with other hosts. */
