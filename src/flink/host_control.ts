@@ -6,6 +6,7 @@ import type { Installation, Operation } from "../hosts/installation.ts";
 import { type HostFailure, pipeToShell, runShell } from "../hosts/ssh.ts";
 import { quoted } from "../base/text/shell_word.ts";
 import type { UnitOperation } from "../hosts/units/cluster_units.ts";
+import { requireRights } from "../hosts/units/rights.ts";
 import { ownProgram } from "../os/own_program.ts";
 import type { FlinkDaemon } from "./daemon.ts";
 import type { FlinkVerb } from "./local_control.ts";
@@ -75,6 +76,7 @@ export async function controlServers(
   const { installation } = operation;
   const calls = new HostCalls(operation);
   await provideMasterd(servers, calls, operation);
+  if (verb === "stop") await requireRights({ ...operation, verb, daemons: servers }, calls);
   await calls.run(
     servers.filter(({ host }) => !calls.failureOf(host)).map(({ host, id }) => ({
       host,

@@ -2,11 +2,12 @@ import { EXIT_FAILED, EXIT_UNREACHABLE } from "../base/exit_codes.ts";
 import { counted, duration } from "../base/text/phrases.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
-import { distinctHosts, localHost } from "../hosts/host.ts";
+import { distinctHosts, localHost, type ServerDaemon } from "../hosts/host.ts";
 import { callHost, HostCalls } from "../hosts/host_calls.ts";
 import type { Operation } from "../hosts/installation.ts";
 import { completeUnits } from "../hosts/units/cluster_units.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { checkRights, requireRights } from "../hosts/units/rights.ts";
 import { invisibleJobs, throughSavepoints } from "./application_rules.ts";
 import { daemonName, type FlinkDaemon, unlistedDaemons } from "./daemon.ts";
 import { diagnoseFlink } from "./diagnosis.ts";
@@ -84,11 +85,18 @@ export class FlinkOperations {
     }
   }
 
-  /** Stops the TaskManagers last, because jobs can fail for good if a leader sees them go. Returns the exit code. */
-  async stop(): Promise<number> {
+  /**
+   * Stops the TaskManagers last, because jobs can fail for good if a leader sees them go. Returns the exit code.
+   * The caller will stop `servers` next, so the right to that is checked, too.
+   */
+  async stop({ servers = [] }: { servers?: readonly ServerDaemon[] } = {}): Promise<number> {
     const daemons = [...this.#options.daemons, ...await this.#unlisted()];
     const calls = new HostCalls(this.#options);
     await provideMasterd(daemons, calls, this.#options);
+    await requireRights(
+      { ...this.#options, verb: "stop", daemons: [...daemons, ...servers] },
+      calls,
+    );
     const survivor = await this.#stopJobManagers(daemons, calls);
     if (survivor === undefined) await this.#call("stop-all", ofKind("taskmanager", daemons), calls);
     calls.printSummary();
@@ -166,6 +174,10 @@ export class FlinkOperations {
     for (const jobManager of jobManagers.filter(takesPart)) this.#supervised(jobManager);
     const checks = new HostCalls(this.#options);
     await this.#call("check", daemons, checks);
+    await checks.forEach(
+      distinctHosts(daemons.map(({ host }) => host)),
+      (host) => checkRights(host, { ...this.#options, verb: "restart" }),
+    );
     const usable = daemons.filter(({ host }) => !checks.failureOf(host));
     if (checks.exitCode === 0) return usable;
     checks.printSummary();

@@ -3,6 +3,7 @@ import type { ClusterLeadership } from "./cluster_monitor.ts";
 import type { ConfiguredDaemon, MasterDaemon, ServerDaemon, WorkerDaemon } from "./host.ts";
 import { HostCalls } from "./host_calls.ts";
 import { daemonCommand, type Operation } from "./installation.ts";
+import { requireRights } from "./units/rights.ts";
 
 /** The daemons on which an operation acts. */
 export interface ClusterDaemons {
@@ -25,6 +26,7 @@ export async function controlDaemons(
   operation: Operation,
 ): Promise<number> {
   const calls = new HostCalls(operation);
+  if (verb === "stop") await requireRights({ ...operation, verb, daemons }, calls);
   try {
     await calls.run(daemons.map((daemon) => daemonCommand(verb, daemon, operation.installation)));
     return calls.exitCode;
@@ -44,6 +46,9 @@ export async function stopDaemons(
   const calls = new HostCalls(operation);
   const run = (steps: readonly StopStep[]) =>
     calls.run(steps.map(({ verb, daemon }) => daemonCommand(verb, daemon, operation.installation)));
+  // In the order of the stop, which is that of the summary.
+  const daemons = [...workers.toReversed(), ...masters.toReversed(), ...servers];
+  await requireRights({ ...operation, verb: "stop", daemons }, calls);
   try {
     await run(stopAll(workers));
     const { roles = [], isOutage } = (masters.length > 1 ? await readLeadership() : undefined) ??

@@ -5,6 +5,7 @@ import type { Operation } from "./installation.ts";
 import type { Restarter, RestartPlan } from "./rolling_restart.ts";
 import { type HostFailure, runShell } from "./ssh.ts";
 import { quoted } from "../base/text/shell_word.ts";
+import { checkRights, RIGHTS_FUNCTIONS } from "./units/rights.ts";
 
 const PREFIX = "masterd-unit";
 
@@ -53,7 +54,7 @@ export class SystemdUnits {
       }
       this.#units.set(daemon, unit!);
     }
-    return failure;
+    return failure ?? await checkRights(host, { ...operation, verb: "restart", daemons });
   }
 }
 
@@ -71,9 +72,9 @@ function unitOf(daemon: ConfiguredDaemon): string | undefined {
 
 /** Prints a line for each unit of this installation. A unit with another directory belongs to another cluster. */
 function surveyScript(units: readonly string[], homeDir: string): string {
-  return [
+  return RIGHTS_FUNCTIONS + [
     'show() { systemctl show --value --property "$1" "$unit" 2>/dev/null; }',
-    'access() { ((EUID == 0)) || sudo -n -l systemctl restart "$unit" &>/dev/null && echo allowed; }',
+    'access() { may_control restart "$unit" && echo allowed; }',
     `for unit in ${units.map(quoted).join(" ")}`,
     `do [[ $(show WorkingDirectory) -ef ${quoted(homeDir)} ]] || continue`,
     `printf '\\n${PREFIX}\\t%s\\t%s\\t%s\\t%s\\n' "$unit" "$(show ActiveState)" "$(show UnitFileState)" "$(access)"`,

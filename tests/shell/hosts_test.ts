@@ -307,11 +307,15 @@ Deno.test("stop-cluster.sh calls hosts in reverse order, once per kind of daemon
   assert.equal(outcome.code, 255);
   assert.deepEqual(
     (await cluster.calls()).map((call) =>
-      call.replace(/^.* (\w+) -- .*\/(\w+\.sh)\W+(stop-all).*$/, "$1 $2 $3")
+      call.replace(/^.* (\w+) -- .*\/(\w+\.sh)\W+(stop-all).*$/, "$1 $2 $3").replace(
+        /^.* (\w+) -- .*denied_calls stop.*$/,
+        "$1 rights",
+      )
     ),
     [
+      "node1 rights",
+      "dark1 rights",
       "node1 taskmanager.sh stop-all",
-      "dark1 taskmanager.sh stop-all",
       "node1 jobmanager.sh stop-all",
     ],
   );

@@ -8,6 +8,7 @@ import { FlinkCollector } from "../../flink/snapshot.ts";
 import { askHost } from "../../hosts/servers/host_steps.ts";
 import { openServerOperation } from "../../hosts/servers/planned_restart.ts";
 import { RECONNECT_MS } from "../../hosts/units/local_control.ts";
+import { requireRights } from "../../hosts/units/rights.ts";
 import type { CommandContext } from "../command_context.ts";
 import { migrateZooKeeper } from "../commands/migrate_zookeeper/migrate_zookeeper.ts";
 
@@ -15,7 +16,8 @@ const TOLERATE = KEYS.tolerateSuspendedConnections.name;
 
 export function migrateFlinkZooKeeper(context: CommandContext): Promise<number> {
   const flink = context.flink!;
-  return migrateZooKeeper(context, async (_, { configuration, stack, ...operation }) => {
+  return migrateZooKeeper(context, async (daemons, { configuration, stack, ...operation }) => {
+    await requireRights({ ...operation, verb: "restart", daemons });
     const cluster = stack.use(new FlinkCollector(flink, operation));
     const path = flinkNotifyPath(configuration.zookeeper.namespace);
     stack.use(await openServerOperation(configuration, { path, signal: operation.signal }));

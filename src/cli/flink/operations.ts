@@ -209,8 +209,10 @@ async function onAllHosts(flink: FlinkInstallation, operation: Operation): Promi
 
 /** Stops all daemons. Jobs resume at the next start. */
 export async function stopCluster(context: CommandContext): Promise<number> {
-  const code = await operate(context, (operations) => operations.stop());
-  if (!context.flink!.configuration.isManaged) return code;
+  const { isManaged } = context.flink!.configuration;
+  const servers = isManaged ? await listedServers(context.flink!) : [];
+  const code = await operate(context, (operations) => operations.stop({ servers }));
+  if (!isManaged) return code;
   const serverCode = await interruptible(
     context,
     (signal) => stopUnusedQuorum(context, signal),

@@ -9,7 +9,7 @@ echo "Host=yes"
 for file in /sys/fs/cgroup/init.scope/cgroup.kill /sys/fs/cgroup/unified/init.scope/cgroup.kill; do
   [ ! -e "${file}" ] || echo "CanKill=yes"
 done
-if [ "$(id -u)" = 0 ] || sudo -n true 2>/dev/null; then echo "HasRoot=yes"; fi
+if [ "$(id -u)" = 0 ] || sudo -n -k true 2>/dev/null; then echo "HasRoot=yes"; fi
 
 owner_of() { sed -n "s/^${prefix}//p" "/etc/systemd/system/$1.d/${drop_in}" 2>/dev/null; }
 # shellcheck disable=SC3013 # dash has -ef, too

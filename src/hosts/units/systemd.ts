@@ -28,7 +28,7 @@ export class Systemd {
       : ["env", `XDG_RUNTIME_DIR=/run/user/${Deno.uid()}`, "systemctl", "--user"];
   }
 
-  /** The manager of the host if this user is root or can use sudo, otherwise that of the user. */
+  /** The manager of the host if this user is root or can use sudo without a password, otherwise that of the user. */
   static async choose(
     environment: Environment,
     { isUser }: { isUser: boolean },
@@ -42,9 +42,10 @@ export class Systemd {
         }. masterd start-cluster starts the daemons without units.`,
       );
     }
-    const system = new Systemd("system", environment);
-    const isPrivileged = !isUser && await system.run(["true"]).then(() => true, () => false);
-    return isPrivileged ? system : new Systemd("user", environment);
+    // -k ignores a cached password, which neither the other hosts nor the next login have.
+    const isPrivileged = !isUser &&
+      (Deno.uid() === 0 || await call(["sudo", "-n", "-k", "true"]).then(() => true, () => false));
+    return new Systemd(isPrivileged ? "system" : "user", environment);
   }
 
   /** Runs a program with the rights to change units. */
@@ -76,7 +77,9 @@ export class Systemd {
 
   /** Replaces a file, by default in the directory of the units, so that a power failure leaves the old or the new one. */
   async write(name: string, text: string, { isPrivate = false } = {}): Promise<void> {
-    const script = 'mkdir -p "${0%/*}" && umask "$1" && cat >"$0.$$" && sync "$0.$$" && ' +
+    // sudo keeps the umask of its caller, who must be able to read the directory later.
+    const script =
+      'umask 022 && mkdir -p "${0%/*}" && umask "$1" && cat >"$0.$$" && sync "$0.$$" && ' +
       'mv "$0.$$" "$0"';
     const argv = ["sh", "-c", script, resolve(this.directory, name), isPrivate ? "077" : "022"];
     await this.run(argv, { input: text });

@@ -17,6 +17,7 @@ import { OperationError } from "../../../hosts/errors.ts";
 import { hostLine } from "../../../hosts/init/plan.ts";
 import { applyRemoval, findReachable, type RemovalResult } from "../../../hosts/removal/apply.ts";
 import { planRemoval, type Removal, witnessNote } from "../../../hosts/removal/plan.ts";
+import { requireRights } from "../../../hosts/units/rights.ts";
 import { toStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
@@ -48,6 +49,11 @@ export async function removeHost(context: CommandContext): Promise<number> {
     };
     await inZooKeeper(request, (zk) => requireMember(zk, removal, request));
     const reachable = await findReachable(removal, operation);
+    const { host } = removal;
+    if (reachable.includes(host)) {
+      const daemons = [{ kind: "master", host }, { kind: "worker", host }] as const;
+      await requireRights({ ...operation, verb: "stop", daemons });
+    }
     await inZooKeeper(request, (zk) => bar(zk, request));
     const result = await applyRemoval(removal, reachable, operation).catch((error) => {
       throw error instanceof OperationError ? notCompleted([error.message], removal) : error;
