@@ -6,14 +6,24 @@
     mode: "0755"
     validate: "%s --version"
 
-# The files keep their modes: masters do not compare a file that others may not read, because it counts as secret.
+- name: Create the directories of the configuration
+  ansible.builtin.file:
+    path: "{{ home }}/{{ item }}"
+    state: directory
+    group: masterd
+    mode: "0750"
+  loop: "{{ query('lines', 'find -L conf -type d') }}"
+
+# The daemons must be able to read each file, also from a checkout with umask 077. The rights of others stay as they are:
+# masters do not compare a file that others may not read, because it counts as secret.
 - name: Copy the configuration
   ansible.builtin.copy:
-    src: conf
-    dest: "{{ home }}/"
+    src: "{{ item[11:] }}"
+    dest: "{{ home }}/{{ item[11:] }}"
     group: masterd
-    mode: preserve
-    directory_mode: "0750"
+    mode: "{{ ('u=' ~ item[1:4] ~ ',g=r' ~ item[3] ~ ',o=' ~ item[7:10]) | replace('-', '') }}"
+  # Each item has the form "-rw------- conf/tokens".
+  loop: "{{ query('lines', 'find -L conf -type f -printf \"%M %p\" -exec echo \";\"') }}"
   diff: false
 
 - name: Check the configuration

@@ -52,13 +52,18 @@ set_up() {
   for n in 1 2 3; do
     create_host "${n}" && install_service "${n}"
     rm "${hosts_dir}/${n}"/root/{root,home/ann}/.ssh/id_ed25519
+    echo 'session optional pam_umask.so umask=077 nousergroups' >>"${hosts_dir}/${n}/root/etc/pam.d/sshd"
     printf '%s\n' "Host host${n}" "HostName 10.77.0.${n}" >>"${work}/ssh_config"
   done
   boot 1 2 3
   (cd "${work}" && bash -c "$(grep -E '^(mkdir|chmod|./masterd) ' README.md | sed "/ init /s/$/ --failover-time ${FAILOVER_MS}ms/")")
+  # As after a checkout with umask 077, except for one file.
+  install -D /dev/null "${work}/conf/my hooks/start"
+  chmod -R go= "${work}/conf"
+  chmod 644 "${work}/conf/masters"
   play
   masterd 1 doctor
-  [[ "$(on 1 stat -c %a /opt/masterd/conf/{masters,tokens} | xargs)" == "644 640" ]]
+  [[ "$(on 1 stat -c %a /opt/masterd/conf/{masters,tokens,zoo.cfg,'my*/start'} | xargs)" == "644 640 640 750" ]]
   prints 'install-units --local --restart' masterd 1 rolling-restart
   prints 'masterd logs localhost' masterd 1 logs
 }
