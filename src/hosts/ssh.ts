@@ -4,7 +4,7 @@ import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
-import { signalChild } from "../os/processes.ts";
+import { signalChild, trySignal } from "../os/processes.ts";
 
 export interface SshSettings {
   /** `env.ssh.opts`. */
@@ -173,7 +173,8 @@ export function remoteCommand(script: string, { isLogin }: { isLogin: boolean })
 
 /** Ends a call with SIGTERM, and with SIGKILL if that does not help. */
 export async function stopShell(child: Deno.ChildProcess): Promise<undefined> {
-  signalChild(child, "SIGTERM");
+  // The `timeout` of the Rust coreutils passes no signal to its group. ssh has no group of its own.
+  if (signalChild(child, "SIGTERM")) trySignal(-child.pid, "SIGTERM");
   const timer = setTimeout(() => signalChild(child, "SIGKILL"), KILL_DELAY_MS);
   await child.status;
   clearTimeout(timer);

@@ -192,11 +192,12 @@ export function trySignal(pid: number, signal: Deno.Signal): void {
   }
 }
 
-/** Signals a child, unless it has exited. */
-export function signalChild(child: Pick<Deno.ChildProcess, "kill">, signal: Deno.Signal): void {
+/** Signals a child. Returns false if it has exited. */
+export function signalChild(child: Pick<Deno.ChildProcess, "kill">, signal: Deno.Signal): boolean {
   try {
     child.kill(signal);
+    return true;
   } catch {
-    // It has exited.
+    return false;
   }
 }

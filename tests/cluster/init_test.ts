@@ -19,17 +19,18 @@ async function leaderAmong(hosts: readonly Host[]): Promise<Host> {
 async function refusesUnfitHosts(network: Network): Promise<void> {
   const [blocked, old] = [network.host(2), network.host(3)];
   const rule = (verb: string) =>
-    blocked.root("ip", "rule", verb, ..."ipproto tcp dport 3888 prohibit".split(" "));
+    blocked.root("ip", "rule", verb, ..."ipproto tcp dport 3888-3889 prohibit".split(" "));
   await rule("add");
   await old.run(
     "mkdir -p zk/lib && touch zk/zookeeper-3.4.14.jar && echo 'export ZOOKEEPER_HOME=~/zk' >>.bash_profile",
   );
   const { code, errors } = await network.host(1).run(
-    "cd /opt/masterd && ./masterd init host1 host2 host3",
+    "cd /opt/masterd && ./masterd init host1 host2 host3 --command 'sleep 600' -D masterd.jobmanager.address=3889",
     { limitS: 240 },
   );
   assert.equal(code, 1, errors);
   assert.match(errors, /^host1: error: host2 cannot connect to TCP port 3888;/m);
+  assert.match(errors, /^host1.*: warning: host2 cannot connect to TCP port 3889 of your program/m);
   assert.match(errors, /^host3: error: .* older than 3\.5; unset ZOOKEEPER_HOME/m);
   await rule("delete");
   await old.run("sed -i '$d' .bash_profile && find .bash_profile -empty -delete");

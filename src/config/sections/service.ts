@@ -8,7 +8,7 @@ import { isWildcard } from "../../net/locality.ts";
 import { oneOf } from "../values/plain_values.ts";
 import { parseVirtualIps } from "../../net/virtual_ip.ts";
 
-const OWN_HOST = "{host}";
+export const OWN_HOST = "{host}";
 
 /** Settings for the ways in which clients reach the leader's program. */
 export const KEYS = {

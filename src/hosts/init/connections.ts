@@ -17,12 +17,16 @@ export interface Route {
   readonly addresses: readonly string[];
   /** 0: any free port. */
   readonly port: number;
+  /** Whether the port is that of the program, which only its clients need. */
+  readonly isService?: boolean;
+  /** Whether the test must not listen on the port. */
+  readonly isPassive?: boolean;
 }
 
 export interface Connection extends Route {
   /** `refused`: by a firewall, or because nothing listens. `unknown`: the test has failed. */
   readonly result: "open" | "blocked" | "refused" | "unknown";
-  /** That of an existing ZooKeeper server. */
+  /** The version that an existing ZooKeeper server has reported. */
   readonly version?: string;
 }
 
@@ -39,7 +43,8 @@ export async function tryRoutes(
   const open = new Map<Host | undefined, readonly number[]>();
   const { parallel } = options.ssh;
   await inParallel([...Map.groupBy(routes, ({ to }) => to)], parallel, async ([to, own]) => {
-    if (to) open.set(to, await listen(to, new Set(own.map(portOf)), { ...options, listeners }));
+    const ports = new Set(own.filter(({ isPassive }) => !isPassive).map(portOf));
+    if (to) open.set(to, await listen(to, ports, { ...options, listeners }));
   });
   const replies = new Map<Route, string[]>();
   await inParallel([...Map.groupBy(routes, ({ from }) => from)], parallel, async ([from, own]) => {

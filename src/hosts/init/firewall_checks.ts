@@ -29,9 +29,22 @@ export function routesOf(all: readonly InspectedHost[]): Route[] {
             .map(({ port }) => ({ to, name: to.name, port }))
         );
       const existing = from.existingServers?.map(({ host: name, port }) => ({ name, port })) ?? [];
-      return [...own, ...existing]
+      return [...own, ...serviceRoutes(from, all), ...existing]
         .map((route) => ({ ...route, from: from.host, addresses: usedAddresses(route, from) }));
     });
+}
+
+/** The other hosts stand in for the clients. */
+function serviceRoutes(
+  from: InspectedHost,
+  all: readonly InspectedHost[],
+): Omit<Route, "from" | "addresses">[] {
+  return all.flatMap(({ host: to, identity, servicePort: port }) => {
+    if (port === undefined || identity === from.identity) return [];
+    // While the program runs somewhere, a listener could attract its clients, or block its failover.
+    const isPassive = all.some(({ usedPorts }) => usedPorts.includes(port));
+    return [{ to, name: to.name, port, isService: true, isPassive }];
+  });
 }
 
 /** masterd tries all addresses of a name, but Java does not try IPv6 if there is an IPv4 address. */
@@ -46,7 +59,8 @@ function usedAddresses(
 /** Reports the ports of a host that others cannot reach, and the existing servers that it cannot use. */
 export function checkConnections(host: Host, all: readonly Connection[]): Finding[] {
   return [
-    ...checkIncoming(all.filter(({ to }) => to === host)),
+    ...checkIncoming(all.filter(({ to, isService }) => to === host && !isService)),
+    ...checkService(all.filter(({ to, isService }) => to === host && isService)),
     ...checkExisting(all.filter(({ from, to }) => from === host && to === undefined)),
   ];
 }
@@ -82,6 +96,18 @@ function* checkIncoming(connections: readonly Connection[]): Generator<Finding> 
       "make sure that the firewall lets the other hosts in",
     );
   }
+}
+
+/** Only a warning, because the firewall may admit the real clients. */
+function* checkService(connections: readonly Connection[]): Generator<Finding> {
+  const blocked = connections.filter(({ result }) => result === "blocked");
+  if (blocked.length === 0) return;
+  yield warning(
+    "firewall",
+    `${sources(blocked)} cannot connect to TCP port ${portsOf(blocked)} of your program, ` +
+      "so clients may get no service while this host leads",
+    openAdvice(portsOf(blocked)),
+  );
 }
 
 function* checkExisting(servers: readonly Connection[]): Generator<Finding> {

@@ -48,6 +48,7 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): F
     // Units do not run as the user who logs in.
     ...host.usesUnits ? [] : checkUser(host, all),
     ...checkZooKeeper(host),
+    ...checkFileSystems(host),
     ...checkWatchdog(host),
     ...checkNames(host, all),
   ];
@@ -123,6 +124,29 @@ function* checkResources(host: InspectedHost): Findings {
   for (const file of host.missingFiles) {
     const remedy = `copy it there, or put it into the directory conf, which is copied to all hosts`;
     yield warning("file-missing", `${file} is missing`, remedy);
+  }
+}
+
+function* checkFileSystems(
+  { remoteData, remoteUnits, hasSystemd, usesUnits }: InspectedHost,
+): Findings {
+  if (remoteData.length > 0) {
+    yield warning(
+      "network-file-system",
+      `ZooKeeper's data in ${
+        listed(remoteData)
+      } would be on a network file system, so ZooKeeper stalls whenever the file server does`,
+      "install masterd on a local disk, or set dataDir in conf/zoo.cfg to a directory on one",
+    );
+  }
+  if (remoteUnits.length > 0 && hasSystemd && !usesUnits) {
+    yield warning(
+      "network-file-system",
+      `user units in ${
+        listed(remoteUnits)
+      } would be on a network file system, so they do not start at boot if it is mounted late`,
+      "to get system units, log in as root, or allow sudo without a password",
+    );
   }
 }
 

@@ -3,6 +3,11 @@
 # shellcheck disable=SC2154 # readHostFacts() prepends the variables and require_program.sh.
 fact() { echo "$mark $*"; }
 existing() { local path=$1; until [[ -e $path ]]; do path=$(dirname -- "$path"); done; echo "$path"; }
+is_remote() { # PATH
+  local type
+  type=$(df --output=fstype -- "$(existing "$1")" 2>/dev/null | tail -n 1)
+  [[ $type =~ ^(nfs|cifs|smb|ceph|afs|lustre|gpfs|beegfs|fuse) && ! $type =~ fuseblk|overlay ]]
+}
 refuse() { exit 1; }
 # Container nodes came with ZooKeeper 3.5. The names of classes in a jar are not compressed.
 is_old() { [[ ${1##*/} = *-3.[0-4].* ]] || { grep -qs QuorumPeerMain "$1" && ! grep -qs ContainerManager "$1"; }; }
@@ -34,6 +39,10 @@ for directory in "${directories[@]}"; do
   parent=$(existing "$directory")
   [[ -d $parent && -w $parent ]] || fact unwritable "$directory"
 done
+for directory in "${data_dirs[@]}"; do ! is_remote "$directory" || fact remote-data "$directory"; done
+if ((EUID != 0)) && is_remote ~/.config/systemd/user && ! sudo -n -k true 2>/dev/null; then
+  fact remote-units ~/.config/systemd/user
+fi
 for program in "${programs[@]}"; do (require_program "$program") || fact missing "$program"; done
 for file in "${files[@]}"; do [[ -e $file ]] || fact missing-file "$file"; done
 # Bash reads only the first of these.

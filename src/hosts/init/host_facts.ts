@@ -29,6 +29,10 @@ export interface HostNeeds {
   readonly names: readonly string[];
   /** The ports on which they listen, 0 for any free one, and the hosts that connect to each. */
   readonly ports: readonly { port: number; remedy?: string; clients: readonly Host[] }[];
+  /** The port on which clients reach the program while this host leads. */
+  readonly servicePort?: number;
+  /** Where its ZooKeeper server writes. */
+  readonly dataDirs?: readonly string[];
   /** The ZooKeeper servers that they use, if the cluster has none of its own. */
   readonly existingServers?: readonly HostPort[];
   /** They must be writable, or possible to create. */
@@ -59,7 +63,17 @@ const CONSTANTS = { mark: [MARK], debian_home: [DEBIAN_HOME], debian_library: [D
 
 /** Inspects a host in one call. */
 export async function readHostFacts(
-  { host, homeDir, names, directories, programs, files = [], virtualIps = [], watchdog }: HostNeeds,
+  {
+    host,
+    homeDir,
+    names,
+    directories,
+    programs,
+    files = [],
+    virtualIps = [],
+    watchdog,
+    dataDirs = [],
+  }: HostNeeds,
   { ssh, signal }: ShellOptions,
 ): Promise<HostFacts | HostFailure> {
   const lists = Object.entries({
@@ -69,6 +83,7 @@ export async function readHostFacts(
     directories,
     programs,
     files,
+    "data_dirs": dataDirs,
     watchdog: watchdog ? [watchdog.path, sysfsDirectoryOf(watchdog.path)] : [],
     "virtual_ips": virtualIps.map(({ address, device = "" }) => `${address} ${device}`),
   })
@@ -107,6 +122,10 @@ export function parseFacts(
     resolved: new Map(all("name").map(words).map(([name, ...addresses]) => [name!, addresses])),
     usedPorts: all("port").map((port) => parseInt(port, 16)),
     unwritable: all("unwritable"),
+    /** The directories of ZooKeeper that are on a network file system. */
+    remoteData: all("remote-data"),
+    /** The directory of user units, if this user would get those, and it is on a network file system. */
+    remoteUnits: all("remote-units"),
     missingPrograms: all("missing"),
     missingFiles: all("missing-file"),
     /** What `ip` shows about the interfaces, and about the virtual IP addresses. */

@@ -1,6 +1,8 @@
 import { join, resolve } from "node:path";
 import type { Configuration } from "../../config/configuration.ts";
 import { requiredFiles } from "../../config/required_files/required_files.ts";
+import { OWN_HOST } from "../../config/sections/service.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import type { InstalledPackage } from "../../os/own_program.ts";
 import {
   configuredServers,
@@ -33,6 +35,7 @@ export async function hostNeeds(
   const masters = await listedMasters(configuration);
   const workers = await configuredWorkers(configuration);
   const servers = await configuredServers({ confDir, homeDir });
+  const { dataDir, dataLogDir } = await loadZooCfg(confDir, { homeDir });
   const names = new Set([
     ...masters.map(({ host }) => host.name),
     ...zookeeper.servers.map(({ host }) => host),
@@ -101,6 +104,12 @@ export async function hostNeeds(
         ...masters.some(isHere) ? [workerPort] : [],
         ...server ? serverPorts : [],
       ],
+      servicePort: masters.some(isHere) ? servicePortOf(configuration) : undefined,
+      dataDirs: server &&
+        [
+          dataDir ?? join(homeDir, "state", `zookeeper-${server.id}`),
+          ...dataLogDir ? [dataLogDir] : [],
+        ],
       existingServers: servers.length === 0 ? zookeeper.servers : [],
       directories: [...new Set([homeDir, ...directories.filter((path) => path !== undefined)])],
       programs: [...new Set([...TOOLS.keys(), ...programs])],
@@ -119,6 +128,16 @@ export async function hostNeeds(
       storageDir,
     };
   });
+}
+
+/** The published port. A virtual IP address needs none, and then that of the health check is the best guess. */
+function servicePortOf(
+  { service: { address, virtualIps }, jobmanager }: Configuration,
+): number | undefined {
+  // Another host in the address is a proxy, which may use any port of the masters.
+  if (!virtualIps?.length) return address?.host.includes(OWN_HOST) ? address.port : undefined;
+  const check = jobmanager.command?.ready;
+  return address?.port ?? (check?.kind === "tcp" ? check.port : undefined);
 }
 
 /** The program or file, unless the deployment copies it to the host. */

@@ -10,7 +10,8 @@ listen() { # PORT
 }
 is_listening() { grep -qsE ":$(printf %04X "$1") [0:]+ 0A " /proc/net/tcp /proc/net/tcp6; }
 
-trap 'kill "${listeners[@]}" 2>/dev/null; wait' EXIT
+# Each `timeout` leads a process group. That of the Rust coreutils does not pass the signal on.
+trap 'kill -- "${listeners[@]/#/-}" "${listeners[@]}" 2>/dev/null; wait' EXIT
 for port; do
   listen "$port" &>/dev/null &
   listeners+=($!)

@@ -12,6 +12,12 @@ const CASES: [string, Partial<Connection>[], RegExp][] = [
   ["a blocked port", [{ ...INCOMING, result: "blocked" }], /^error: b cannot .*allow 2181\/tcp/],
   ["a blocked free port", [{ ...INCOMING, port: 0, result: "blocked" }], /^error: .*\.port=6123/],
   ["a host that cannot listen", [{ ...INCOMING, result: "refused" }], /^warning: cannot test/],
+  [
+    "a blocked port of the program",
+    [{ ...INCOMING, port: 80, isService: true, result: "blocked" }],
+    /^warning: b cannot .* 80 of your program.*allow 80\/tcp.*$/,
+  ],
+  ["a program that does not run", [{ ...INCOMING, isService: true, result: "refused" }], /^$/],
   ["one absent server", [{}, { result: "blocked" }], /^warning: .*ZooKeeper at z:2181/],
   ["only absent servers", [{ result: "refused" }], /^error: .*ZooKeeper at z:2181/],
   ["an old server", [{ version: "3.4" }], /^error: .*older than 3\.5/],

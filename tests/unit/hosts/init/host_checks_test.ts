@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { routesOf } from "../../../../src/hosts/init/firewall_checks.ts";
 import {
   checkHost,
   formatFinding,
@@ -27,6 +28,8 @@ function healthy(name: string, address: string): InspectedHost {
     ...resolving(["10.0.0.1"]),
     usedPorts: [22],
     unwritable: [],
+    remoteData: [],
+    remoteUnits: [],
     missingPrograms: [],
     missingFiles: [],
     network: "",
@@ -56,6 +59,13 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   ["another architecture", { architecture: "riscv64" }, /^error: .*not on riscv64/],
   ["a wrong clock", { clockOffsetMs: -60_000 }, /^warning: the clock is 60 s behind/],
   ["a used port", { usedPorts: [8081] }, /^error: port 8081/],
+  [
+    "data on a file server",
+    { remoteData: ["/m/z"] },
+    /^warning: ZooKeeper's data in \/m\/z .*dataDir/,
+  ],
+  ["user units on a file server", { remoteUnits: ["/h"] }, /^warning: user units in \/h /],
+  ["a home on a file server, but no systemd", { remoteUnits: ["/h"], hasSystemd: false }],
   ["a full disk", { freeBytes: 0 }, /^error: only 0 MB/],
   ["a missing tool", { missingPrograms: ["flock"] }, /^error: .*install util-linux/],
   ["a missing script", { missingFiles: ["/job.sh"] }, /^warning: \/job.sh is missing; copy/],
@@ -118,4 +128,14 @@ Deno.test("parseFacts() does not mistake a slow call for a wrong clock", () => {
       answeredMs: 130_000,
     }).clockOffsetMs;
   assert.deepEqual([90, 115, 140].map(offsetAt), [-10_000, 0, 10_000]);
+});
+
+Deno.test("routesOf() listens on the port of the program only while no host uses it", () => {
+  const passive = (usedPorts: number[]) =>
+    routesOf([
+      { ...healthy("a", "10.0.0.1"), servicePort: 80, usedPorts },
+      { ...healthy("b", "10.0.0.2"), servicePort: 80 },
+    ]).map(({ name, port, isPassive }) => `${name}:${port} ${isPassive}`);
+  assert.deepEqual(passive([]), ["b:80 false", "a:80 false"]);
+  assert.deepEqual(passive([80]), ["b:80 true", "a:80 true"]);
 });
