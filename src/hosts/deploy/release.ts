@@ -62,13 +62,16 @@ async function unpackBinary(
   if (published !== undefined && !published.toLowerCase().includes(await sha256Of(file))) {
     throw new OperationError(`${file} is damaged: it does not match ${file}.sha256.`);
   }
-  const [original, copy] = [file, `${directory}/masterd`].map(quoted);
-  // A download is not executable, and the temporary directory may be mounted with noexec.
+  const spare = `${operation.installation.homeDir}/.masterd-upgrade-${crypto.randomUUID()}`;
+  const [original, copy, ownCopy] = [file, `${directory}/masterd`, spare].map(quoted);
+  // A download is not executable. Its directory and the temporary one may be mounted with noexec, unlike the installation.
   const problem = await problemOf(
     `install -m 755 ${original} ${copy} && program=${copy} && ` +
-      `{ [[ -x $program ]] || program=${original}; } && "$program" unpack ${quoted(directory)}`,
+      `{ [[ -x $program ]] || program=${original}; } && ` +
+      `{ [[ -x $program ]] || { program=${ownCopy} && install -m 700 ${copy} "$program"; }; } && ` +
+      `"$program" unpack ${quoted(directory)}`,
     operation,
-  );
+  ).finally(() => Deno.remove(spare).catch(() => {})); // It is rarely needed, and so rarely exists.
   if (problem === undefined) return;
   throw new OperationError(
     `Cannot unpack ${file} (${problem}). It must be a complete, executable binary of masterd 0.3.0 or newer; ` +
