@@ -4,6 +4,7 @@
  */
 import type { X509Certificate } from "node:crypto";
 import { type Credentials, parseCertificate, pemBlocks, type TlsFiles } from "./files.ts";
+import { hasSignatureOf } from "./peer.ts";
 
 /** The dates of a certificate, in milliseconds of the wall clock. */
 export interface Validity {
@@ -36,30 +37,59 @@ export function expiryWarning(
   return isSoon ? { isValid: true, text: text("expires at", to) } : undefined;
 }
 
+interface Link extends DatedCertificate {
+  readonly pem: string;
+  readonly certificate: X509Certificate;
+}
+
 /**
- * The own certificate, and its issuers up to a trusted CA. A ca-file often keeps CAs that nobody uses any more, so only
- * one of them counts: the own issuer if it is there, and otherwise the one that lasts longest.
+ * The own certificate, and its issuers up to the root. A ca-file often keeps CAs that nobody uses any more, so only
+ * those of this chain count. If it has none of them, the one that lasts longest counts.
  */
 export function certificatesInUse(
   { ca, cert = "" }: Credentials,
   { caFile, certFile }: TlsFiles,
 ): DatedCertificate[] {
-  const trusted = (caFile === undefined ? [] : ca).map(parseCertificate)
-    .sort((one, other) => validityOf(other).to - validityOf(one).to);
-  const used: DatedCertificate[] = [];
-  let anchor: X509Certificate | undefined;
-  for (const link of pemBlocks(cert, "CERTIFICATE").map(parseCertificate)) {
-    const name = used.length === 0
-      ? `the certificate ${certFile}`
-      : `certificate ${used.length + 1} in ${certFile}`;
-    used.push({ name, ...validityOf(link) });
-    anchor = trusted.find(({ subject }) => subject === link.issuer);
-    if (anchor !== undefined) break;
+  const trusted = (caFile === undefined ? [] : ca)
+    .map((pem, index) =>
+      linkOf(
+        pem,
+        ca.length === 1
+          ? `the CA certificate in ${caFile}`
+          : `CA certificate ${index + 1} in ${caFile}`,
+      )
+    )
+    .sort((one, other) => other.to - one.to);
+  const own = pemBlocks(cert, "CERTIFICATE").map((pem, index) =>
+    linkOf(
+      pem,
+      index === 0 ? `the certificate ${certFile}` : `certificate ${index + 1} in ${certFile}`,
+    )
+  );
+  const chain = new Set(own.slice(0, 1));
+  // The loop also visits what it adds. It ends with a root, which is its own issuer.
+  for (const link of chain) {
+    const issuer = issuerOf(link, trusted.includes(link) ? trusted : [...trusted, ...own]);
+    if (issuer) chain.add(issuer);
   }
-  anchor ??= trusted[0];
-  return anchor
-    ? [...used, { name: `the CA certificate in ${caFile}`, ...validityOf(anchor) }]
-    : used;
+  const forPeers = trusted.some((link) => chain.has(link)) ? [] : trusted.slice(0, 1);
+  return [...chain, ...forPeers].map(({ name, from, to }) => ({ name, from, to }));
+}
+
+function linkOf(pem: string, name: string): Link {
+  const certificate = parseCertificate(pem);
+  return { name, pem, certificate, ...validityOf(certificate) };
+}
+
+/** A new CA often has the name of the old one, so the signature decides, as far as the runtime can check it. */
+function issuerOf(
+  { pem, certificate: { issuer } }: Link,
+  candidates: readonly Link[],
+): Link | undefined {
+  const named = candidates.filter(({ certificate }) => certificate.subject === issuer);
+  if (named.length < 2) return named[0];
+  const der = Uint8Array.fromBase64(pem.replace(/-----.*?-----|\s/g, ""));
+  return named.find(({ certificate }) => hasSignatureOf(der, certificate)) ?? named[0];
 }
 
 export function validityOf({ validFrom, validTo }: X509Certificate): Validity {

@@ -56,15 +56,35 @@ function element(der: Uint8Array, at: number): { start: number; end: number } {
   return { start, end: start + (first < 0x80 ? first : length) };
 }
 
-/** X509Certificate.verify lacks RSA-PSS. A certificate consists of data, algorithm and signature. */
-function hasPssSignature(der: Uint8Array, { publicKey: key }: X509Certificate): boolean {
-  const { constants, verify } = process.getBuiltinModule("node:crypto");
+/** A certificate consists of data, algorithm and signature. */
+function signedParts(der: Uint8Array): { data: Uint8Array; signature: Uint8Array } {
   const { start } = element(der, 0);
   const { end } = element(der, start);
   const signature = der.subarray(element(der, element(der, end).end).start + 1);
+  return { data: der.subarray(start, end), signature };
+}
+
+/** Like X509Certificate.verify, which Deno 2.6 lacks. False for an algorithm that the runtime does not have. */
+export function hasSignatureOf(der: Uint8Array, issuer: X509Certificate): boolean {
+  const { verify } = process.getBuiltinModule("node:crypto");
+  const { data, signature } = signedParts(der);
+  try {
+    const key = issuer.publicKey;
+    const hashes = key.asymmetricKeyType === "ed25519" ? [null] : ["sha256", "sha384", "sha512"];
+    return hashes.some((hash) => verify(hash, data, key, signature)) ||
+      hasPssSignature(der, issuer);
+  } catch {
+    return false;
+  }
+}
+
+/** X509Certificate.verify lacks RSA-PSS. */
+function hasPssSignature(der: Uint8Array, { publicKey: key }: X509Certificate): boolean {
+  const { constants, verify } = process.getBuiltinModule("node:crypto");
+  const { data, signature } = signedParts(der);
   return key.asymmetricKeyType === "rsa" && [256, 384, 512].some((bits) => {
     const options = { key, padding: constants.RSA_PKCS1_PSS_PADDING, saltLength: bits / 8 };
-    return verify(`sha${bits}`, der.subarray(start, end), options, signature);
+    return verify(`sha${bits}`, data, options, signature);
   });
 }
 

@@ -46,4 +46,26 @@ Deno.test("certificatesInUse() has the chain and its CA, but no retired CA", asy
     30,
   ]);
   assert.deepEqual(days({ caFile }), [90]);
+  const own = { keyFile, certFile: await bundle("own") };
+  assert.deepEqual(days({ ...own, caFile: await bundle("next", "middle", "root") }), [10, 20, 30]);
 });
+
+for (const isRsa of [false, true]) {
+  Deno.test(`certificatesInUse() tells its ${isRsa ? "RSA" : "ECDSA"} issuer from other CAs of the same name`, async () => {
+    await using directory = await TestDirectory.create();
+    const authorities = await Promise.all(
+      [90, 30, 5].map((days) =>
+        createCertificate(directory.path(`${days}`), { commonName: "ca", days, isRsa })
+      ),
+    );
+    const texts = authorities.map(({ certFile }) => Deno.readTextFileSync(certFile));
+    const files = {
+      ...await createCertificate(directory.path("own"), { issuer: authorities[1] }),
+      caFile: await directory.write("all", texts.join("")),
+    };
+    assert.deepEqual(certificatesInUse(loadCredentials(files), files).map(({ name }) => name), [
+      `the certificate ${files.certFile}`,
+      `CA certificate 2 in ${files.caFile}`,
+    ]);
+  });
+}
