@@ -15,13 +15,14 @@ tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/ke
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout peak_load
-  if [[ -z "${PACKAGES:-}" && "$*" != flink_hosts ]]; then
+  (($# > 0)) || set -- tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  if [[ -z "${PACKAGES:-}" && "$*" != @(flink_hosts|hardened_hosts) ]]; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(single_binary|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(single_binary|hardened_hosts|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
+  [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
   [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"

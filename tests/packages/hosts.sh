@@ -3,8 +3,9 @@
 # script that has its own network and mount namespaces. A power failure keeps the page cache, unlike a real one.
 # The machines 11, 21 and so on replace machine 1: they have its name and address, but their own disk and machine ID.
 # If EXTRA_PACKAGE is set, the hosts also have the layer of `image.sh PACKAGE` for each of its words.
+# HOST_IMAGE selects another image.
 
-readonly IMAGE="${PWD}/.cache/cluster-host"
+readonly IMAGE="${PWD}/.cache/${HOST_IMAGE:-cluster-host}"
 hosts_dir="$(mktemp -d)"
 cgroups="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-hosts-$$"
 readonly hosts_dir cgroups

@@ -1,17 +1,19 @@
 #!/usr/bin/env bash
 # Builds the root file system of the hosts in hosts.sh, unless it exists. Call it in the directory of the project.
-#   image.sh [PACKAGE]
+#   image.sh [PACKAGE|--debian-13]
 # With a Debian package, it also builds a layer that adds this package, for the few tests that need it.
+# With --debian-13, it builds that of hardened_hosts.sh instead.
 set -euo pipefail
 
 readonly IMAGE="${PWD}/.cache/cluster-host"
 
-build_image() {
+build_image() { # DIRECTORY SUITE PACKAGES
+  [[ ! -e "$1" ]] || return 0
   tools/apt.sh mmdebstrap=mmdebstrap
-  rm -rf --one-file-system "${IMAGE}.new"
-  mmdebstrap --variant=apt bookworm "${IMAGE}.new" \
-    --include=systemd-sysv,dbus-user-session,procps,perl,curl,iproute2,sudo,openssh-server,nginx,haproxy,zookeeper
-  mv "${IMAGE}.new" "${IMAGE}"
+  rm -rf --one-file-system "$1.new"
+  mmdebstrap --variant=apt "$2" "$1.new" \
+    "--include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,$3"
+  mv "$1.new" "$1"
 }
 
 # The packages are only unpacked, so none of their services starts.
@@ -32,5 +34,9 @@ build_layer() { # PACKAGE
   rm -rf "${work}"
 }
 
-[[ -e "${IMAGE}" ]] || build_image
+if [[ "${1:-}" == --debian-13 ]]; then
+  build_image "${PWD}/.cache/hardened-host" trixie default-jre-headless,tcsh,rust-coreutils
+  exit
+fi
+build_image "${IMAGE}" bookworm perl,haproxy,zookeeper
 [[ -z "${1:-}" || -e "${IMAGE}-$1" ]] || build_layer "$1"
