@@ -143,3 +143,14 @@ Deno.test("stop-cluster leaves ZooKeeper running while others use it", async () 
   }
   assert.match(await succeed(first, "stop-cluster"), /Stopping zookeeper/);
 });
+
+Deno.test("init keeps only its secrets from the user of the daemons under umask 077", async () => {
+  await using installation = await unpacked();
+  const script = 'umask 077 && exec "$0" init --skip-checks dark1 dark2 dark3';
+  const { code, errors } = await run("sh", ["-c", script, installation.path("masterd")], {
+    environment: { MASTERD_HOME: installation.home },
+  });
+  assert.equal(code, 0, errors);
+  const modeOf = (name: string) => Deno.statSync(installation.path("conf", name)).mode! & 0o777;
+  assert.deepEqual(["masters", "zoo.cfg", "tokens"].map(modeOf), [0o644, 0o644, 0o600]);
+});

@@ -65,6 +65,10 @@ export async function writeFiles(files: readonly GeneratedFile[], confDir: strin
     await Deno.mkdir(confDir, { recursive: true });
     for (const { name, text } of files) {
       await Deno.writeTextFile(draftOf(name), text, hasSecret(text) ? { mode: 0o600 } : {});
+      // Daemons may run as another user, whatever the umask.
+      if (!hasSecret(text)) {
+        await Deno.chmod(draftOf(name), (await Deno.stat(draftOf(name))).mode! & 0o777 | 0o044);
+      }
     }
     for (const { name } of files) await Deno.rename(draftOf(name), join(confDir, name));
   } catch (cause) {

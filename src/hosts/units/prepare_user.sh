@@ -3,6 +3,8 @@
 # Arguments: USER CONF_DIR IDENTITY_DIR DIRECTORY...
 user=$1 conf=$2 identity=$3
 shift 3
+# sudo keeps the umask of its caller, who could not read the logs in a private directory of another user.
+[[ -z ${SUDO_USER:-} ]] || umask 022
 as_user() {
   if ((EUID == 0)); then setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@"; else "$@"; fi
 }
