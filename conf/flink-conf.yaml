@@ -187,7 +187,7 @@ rest.bind-address: localhost
 # masterd.jobmanager.check-failures: 3
 # masterd.jobmanager.check-successes: 1
 
-# With hot, the command starts on every master, and must wait for its activation: see docs/program.md.
+# With hot, the command starts on every master, and must wait for its activation: see docs/hot-standbys.md.
 # masterd.jobmanager.standby: cold
 
 # The signal that stops the command, and the time until SIGKILL in a planned stop.
@@ -237,7 +237,7 @@ rest.bind-address: localhost
 # Addresses that move to the leader's host. The masters need CAP_NET_ADMIN and CAP_NET_RAW.
 # masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0, fd00::9/64 on eth0
 
-# With guard, they need only the last 0.1 s of a lease instead of 2.3 s: see docs/program.md.
+# With guard, they need only the last 0.1 s of a lease instead of 2.3 s: see docs/virtual-ip.md.
 # masterd.jobmanager.virtual-ip-removal: kernel
 
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.

@@ -30,7 +30,9 @@ import CONF_SYSTEMD_VIRTUAL_IP_CONF from "../../conf/systemd/virtual-ip.conf" wi
 import CONF_SYSTEMD_WATCHDOG_CONF from "../../conf/systemd/watchdog.conf" with { type: "text" };
 import CONF_WORKERS from "../../conf/workers" with { type: "text" };
 import CONF_ZOO_CFG from "../../conf/zoo.cfg" with { type: "text" };
+import DOCS_README_MD from "../../docs/README.md" with { type: "text" };
 import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "text" };
+import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "text" };
 import DOCS_COMMANDS_MD from "../../docs/commands.md" with { type: "text" };
 import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
 import DOCS_DEVELOPMENT_MD from "../../docs/development.md" with { type: "text" };
@@ -43,11 +45,18 @@ import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
 import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
 import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
 import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
+import DOCS_HOOKS_MD from "../../docs/hooks.md" with { type: "text" };
 import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
+import DOCS_HOT_STANDBYS_MD from "../../docs/hot-standbys.md" with { type: "text" };
 import DOCS_HOW_IT_WORKS_MD from "../../docs/how-it-works.md" with { type: "text" };
 import DOCS_HTTP_API_MD from "../../docs/http-api.md" with { type: "text" };
 import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
+import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" with { type: "text" };
+import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
+import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
+import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
+import DOCS_INTERNALS_SUPERVISION_MD from "../../docs/internals/supervision.md" with { type: "text" };
 import DOCS_KAFKA_MD from "../../docs/kafka.md" with { type: "text" };
 import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
 import DOCS_METRICS_MD from "../../docs/metrics.md" with { type: "text" };
@@ -57,6 +66,7 @@ import DOCS_OPENAPI_YAML from "../../docs/openapi.yaml" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
 import DOCS_PACEMAKER_MD from "../../docs/pacemaker.md" with { type: "text" };
 import DOCS_PERFORMANCE_MD from "../../docs/performance.md" with { type: "text" };
+import DOCS_PROGRAM_CONTROL_MD from "../../docs/program-control.md" with { type: "text" };
 import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
 import DOCS_RUN_MD from "../../docs/run.md" with { type: "text" };
 import DOCS_SECURE_STORAGE_MD from "../../docs/secure-storage.md" with { type: "text" };
@@ -68,6 +78,7 @@ import DOCS_TROUBLESHOOTING_MD from "../../docs/troubleshooting.md" with { type:
 import DOCS_TUTORIAL_MD from "../../docs/tutorial.md" with { type: "text" };
 import DOCS_UNITS_MD from "../../docs/units.md" with { type: "text" };
 import DOCS_UPGRADE_MD from "../../docs/upgrade.md" with { type: "text" };
+import DOCS_VIRTUAL_IP_MD from "../../docs/virtual-ip.md" with { type: "text" };
 import DOCS_WATCHDOG_MD from "../../docs/watchdog.md" with { type: "text" };
 import DOCS_WHO_LEADS_MD from "../../docs/who-leads.md" with { type: "text" };
 import DOCS_ZOOKEEPER_SERVERS_MD from "../../docs/zookeeper-servers.md" with { type: "text" };
@@ -146,7 +157,9 @@ export const BUNDLED_FILES: BundledFiles = {
   "conf.example/systemd/watchdog.conf": CONF_SYSTEMD_WATCHDOG_CONF,
   "conf.example/workers": CONF_WORKERS,
   "conf.example/zoo.cfg": CONF_ZOO_CFG,
+  "docs/README.md": DOCS_README_MD,
   "docs/access-control.md": DOCS_ACCESS_CONTROL_MD,
+  "docs/client-access.md": DOCS_CLIENT_ACCESS_MD,
   "docs/commands.md": DOCS_COMMANDS_MD,
   "docs/configuration.md": DOCS_CONFIGURATION_MD,
   "docs/development.md": DOCS_DEVELOPMENT_MD,
@@ -159,11 +172,18 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/flink.md": DOCS_FLINK_MD,
   "docs/glossary.md": DOCS_GLOSSARY_MD,
   "docs/guarantees.md": DOCS_GUARANTEES_MD,
+  "docs/hooks.md": DOCS_HOOKS_MD,
   "docs/host-check.md": DOCS_HOST_CHECK_MD,
+  "docs/hot-standbys.md": DOCS_HOT_STANDBYS_MD,
   "docs/how-it-works.md": DOCS_HOW_IT_WORKS_MD,
   "docs/http-api.md": DOCS_HTTP_API_MD,
   "docs/https.md": DOCS_HTTPS_MD,
   "docs/installation.md": DOCS_INSTALLATION_MD,
+  "docs/internals/deployment.md": DOCS_INTERNALS_DEPLOYMENT_MD,
+  "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
+  "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
+  "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
+  "docs/internals/supervision.md": DOCS_INTERNALS_SUPERVISION_MD,
   "docs/kafka.md": DOCS_KAFKA_MD,
   "docs/keepalived.md": DOCS_KEEPALIVED_MD,
   "docs/metrics.md": DOCS_METRICS_MD,
@@ -173,6 +193,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/operations.md": DOCS_OPERATIONS_MD,
   "docs/pacemaker.md": DOCS_PACEMAKER_MD,
   "docs/performance.md": DOCS_PERFORMANCE_MD,
+  "docs/program-control.md": DOCS_PROGRAM_CONTROL_MD,
   "docs/program.md": DOCS_PROGRAM_MD,
   "docs/run.md": DOCS_RUN_MD,
   "docs/secure-storage.md": DOCS_SECURE_STORAGE_MD,
@@ -184,6 +205,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/tutorial.md": DOCS_TUTORIAL_MD,
   "docs/units.md": DOCS_UNITS_MD,
   "docs/upgrade.md": DOCS_UPGRADE_MD,
+  "docs/virtual-ip.md": DOCS_VIRTUAL_IP_MD,
   "docs/watchdog.md": DOCS_WATCHDOG_MD,
   "docs/who-leads.md": DOCS_WHO_LEADS_MD,
   "docs/zookeeper-servers.md": DOCS_ZOOKEEPER_SERVERS_MD,

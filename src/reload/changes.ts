@@ -5,7 +5,7 @@ import type { GivenSettings } from "../config/setting_resolver.ts";
 export type DaemonRole = "master" | "worker";
 
 /** The leader's stop-grace and after-stop-timeout are missing, because its guard has reserved them in the lease. */
-const RELOADABLE = new Set([
+export const RELOADABLE: ReadonlySet<string> = new Set([
   KEYS.logLevel,
   KEYS.failbackDelay,
   KEYS.shutdownTimeout,

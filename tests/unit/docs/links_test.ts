@@ -8,11 +8,11 @@ function links(text: string): string[] {
     .filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** Returns the anchors that GitHub generates for the headings of a page. */
+/** Returns the anchors that GitHub generates for the headings of a page, and those that moved sections have left. */
 function anchors(text: string): string[] {
-  const headings = text.replace(/```.*?```/gs, "").matchAll(/^#+ (.*)$/gm);
-  return [...headings].map(([, heading]) =>
-    heading!.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-")
+  const found = text.replace(/```.*?```/gs, "").matchAll(/^#+ (.*)$|<a\s+id="(.*?)">/gm);
+  return [...found].map(([, heading, id]) =>
+    id ?? heading!.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-")
   );
 }
 
@@ -35,6 +35,41 @@ Deno.test("every link in the manual exists in the project", async () => {
     return (await Promise.all(found)).filter(Boolean).map((problem) => `${name}: ${problem}`);
   }));
   assert.deepEqual(faults.flat(), []);
+});
+
+Deno.test("the links in findings and alerts of released versions still work", async () => {
+  const released = [
+    "failsafe.md#a-lone-survivor",
+    "failsafe.md#when-an-operator-is-needed",
+    "files.md#changes-that-were-left-behind",
+    "files.md#when-saves-fail",
+    "monitoring.md#findings",
+    "monitoring.md#the-next-start",
+    "monitoring.md#trouble-on-a-host",
+    "operations.md#a-misspelled-key",
+    "operations.md#drift",
+    "operations.md#replace-a-host",
+    "program.md#start-health-and-restart",
+    "program.md#validation",
+    "program.md#when-after-stop-fails",
+    "secure-zookeeper.md#errors",
+    "several-hosts.md#failover-time",
+    "systemd.md#retire-a-service",
+    "systemd.md#units-and-the-configuration",
+    "troubleshooting.md#there-is-no-leader",
+    "troubleshooting.md#zookeeper-has-lost-all-data",
+  ];
+  const faults = await Promise.all(released.map((link) => fault(new URL("docs/", ROOT), link)));
+  assert.deepEqual(faults.filter(Boolean), []);
+});
+
+Deno.test("docs/README.md links to every page of the manual", async () => {
+  const pages = await readPages();
+  const listed = ["README.md", ...links(pages.get("docs/README.md")!)].map((link) =>
+    `docs/${link}`
+  );
+  const missing = pages.keys().filter((path) => path.startsWith("docs/") && !listed.includes(path));
+  assert.deepEqual([...missing], []);
 });
 
 Deno.test("links() and anchors() parse pages like GitHub does", () => {

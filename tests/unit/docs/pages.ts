@@ -10,6 +10,7 @@ export async function readPages(): Promise<Map<string, string>> {
   const paths = [
     ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
     ...await namesIn("docs"),
+    ...await namesIn("docs/internals"),
     ...(await Promise.all((await namesIn("examples")).map(namesIn))).flat(),
   ].filter((path) => path.endsWith(".md"));
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(new URL(path, ROOT))));

@@ -36,6 +36,18 @@ Deno.test("the first time line has the defaults of init", () => {
   });
 });
 
+Deno.test("the README has the failover times of init", async () => {
+  const readme = (await Deno.readTextFile(new URL("README.md", ROOT))).replace(/\s+/g, " ");
+  const unit = [KEYS.jobmanagerUnits.name, "nginx"] as const;
+  const watchdog = [KEYS.watchdog.name, "/dev/watchdog"] as const;
+  const times = [[], [unit], [watchdog], [unit, watchdog]]
+    .map((settings) => `${planTiming(new Map(settings)).sessionTimeoutMs / 1000} s`);
+  assert.deepEqual(
+    /after the loss of a host.*? - /.exec(readme)?.[0].match(/\d[\d.]* s\b/g),
+    times,
+  );
+});
+
 Deno.test("the second time line has the timing of init with a hook and a watchdog", () => {
   const timing = planTiming(
     new Map([[KEYS.jobmanagerAfterStop.name, "true"], [KEYS.watchdog.name, "/dev/watchdog"]]),

@@ -10,7 +10,7 @@ Program and addresses:
       Read the end of `masterd-jobmanager-HOST-PORT-command.log` in the log directory of that host,
       and fix the cause. masterd [starts the command again](program.md#start-health-and-restart) by
       itself. Do not start it by hand, because a master may start a second copy at any moment. If
-      the finding names a misspelled key, [correct it](operations.md#a-misspelled-key) instead.
+      the finding names a misspelled key, [correct it](troubleshooting.md#a-key-is-misspelled) instead.
   command-not-stopped:
     meaning: >-
       A master could not kill all processes of its last command, or its `after-stop` hook keeps
@@ -60,7 +60,7 @@ Program and addresses:
       Run `masterd program start` when the program should run again.
   resources-kept:
     meaning: >-
-      The [after-stop hook has failed](program.md#when-after-stop-fails), and the leader has
+      The [after-stop hook has failed](hooks.md#when-after-stop-fails), and the leader has
       restarted its command on the same host. The service runs, but a failover would leave its
       resources on that host.
     remedy: >-
@@ -82,7 +82,7 @@ Program and addresses:
       command's log.
   validation-failing:
     meaning: >-
-      The [validation](program.md#validation) of the program's files fails on a host. A running
+      The [validation](program-control.md#validation) of the program's files fails on a host. A running
       program is not affected, but it may not start after a restart or a failover.
     remedy: >-
       Correct the files on that host. `masterd doctor` shows the output of the validation. The
@@ -610,7 +610,7 @@ Configuration:
       A setting or a file has changed on disk, but a daemon or the program [still uses the old
       one](operations.md#drift). A setting would take effect at the next start of the daemon, and
       a file of the program also at a failover. As an exception, a [misspelled
-      key](operations.md#a-misspelled-key) blocks a reload and a rolling restart.
+      key](troubleshooting.md#a-key-is-misspelled) blocks a reload and a rolling restart.
     remedy: >-
       `masterd doctor` says which command applies the change: `masterd reload`, `masterd program
       reload` or `masterd rolling-restart`. If the new configuration is invalid or misspells a key,

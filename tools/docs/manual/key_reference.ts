@@ -51,6 +51,15 @@ export function keyReference(keys: readonly Key<unknown>[]): string {
   }).join("\n\n");
 }
 
+/** Lists the names of keys in Markdown, with the common prefix of a command's keys only once. */
+export function keyList(names: Iterable<string>): string {
+  const groups = Map.groupBy(names, (name) => /^masterd\.\w+manager\./.exec(name)?.[0] ?? "");
+  return [...groups].map(([prefix, group]) => {
+    const list = codes(group.map((name) => name.slice(prefix.length)).sort(), "and");
+    return prefix === "" ? `- ${list}` : `- With the prefix ${code(prefix)}: ${list}`;
+  }).join("\n");
+}
+
 function sectionOf(name: string): number {
   const lengths = SECTIONS.map(([, prefixes]) =>
     Math.max(0, ...prefixes.filter((prefix) => name.startsWith(prefix)).map(({ length }) => length))

@@ -46,7 +46,7 @@ export function clientAddress(request: Request): string | undefined {
 
 /**
  * An HTTP/1.1 server. The port is bound when the constructor returns, and free after disposal.
- * ARCHITECTURE.md explains why it is neither Deno.serve nor node:http.
+ * docs/internals/reporting.md explains why it is neither Deno.serve nor node:http.
  */
 export class HttpServer implements AsyncDisposable {
   readonly port: number;
