@@ -14,6 +14,9 @@ const PROJECT = new URL("../..", import.meta.url).pathname;
 const BINARY = Deno.env.get("MASTERD_TEST_BINARY") ?? `${PROJECT}dist/masterd`;
 /** Stands in for systemd, which would start the daemons. */
 const START = "./masterd start-cluster --wait";
+const NGINX_CONF = `user root root;
+events {}
+http { server { listen 80; root /var/www/html; index index.nginx-debian.html; } }`;
 
 /** The shell blocks of the tutorial, in their order. The test waits for conditions instead of sleeping. */
 async function readBlocks(): Promise<string[]> {
@@ -23,8 +26,10 @@ async function readBlocks(): Promise<string[]> {
   );
 }
 
-/** The hosts have the packages of this machine, but an empty /var after each boot. */
+/** The hosts have the packages of this machine, but not its users, and an empty /var after each boot. */
 async function prepareNginx(host: Host, installBlock: string): Promise<void> {
+  await Deno.writeTextFile(host.path("/opt/nginx.conf"), NGINX_CONF);
+  await host.root("mount", "--bind", "/opt/nginx.conf", "/etc/nginx/nginx.conf");
   await host.root("mkdir", "-p", "/var/www/html", "/var/log/nginx", "/var/lib/nginx");
   await host.root("sh", "-ec", installBlock.replace(/^(apt-get|systemctl) .*\n/gm, ""));
 }
