@@ -39,7 +39,7 @@ Deno.test("init replaces its own files, but never a change by the user", async (
     `localhost:${freePort()} priority=7`,
     "--no-workers",
   ]);
-  assert.match(second.lines.at(-3)!, /^Wrote masters and workers in /);
+  assert.match(second.lines.at(-3)!, /^Wrote masters, workers in /);
   const masters = await read("masters");
   assert.match(masters, /^localhost:\d+ priority=7$/m);
   assert.doesNotMatch(await read("workers"), /^\w/m);

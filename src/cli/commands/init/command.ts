@@ -9,7 +9,7 @@ export const INIT: Declaration = {
   notes: [
     "Each host gets a master and a worker; without hosts, this one gets two masters and a worker. ZooKeeper runs",
     "on the first three hosts, or on the first one if there are fewer. Two hosts survive the loss of either one",
-    "only with --witness. -D and -z are written to flink-conf.yaml.",
+    "only with --witness. --unit omits the workers. -D and -z are written to flink-conf.yaml.",
     "The default failover time is 3300ms; with --unit or --after-stop 6s, with --zookeeper 10s, with --watchdog",
     "12s or more.",
     "",

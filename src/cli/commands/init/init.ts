@@ -141,7 +141,7 @@ export async function init(context: CommandContext): Promise<number> {
         "Workers are optional, and can run a second command (--worker-command); --no-workers omits them.",
       );
     }
-    const names = listed(changed.map(({ name }) => name));
+    const names = changed.map(({ name }) => name).join(", ");
     context.print(
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
