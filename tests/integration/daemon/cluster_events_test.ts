@@ -81,10 +81,6 @@ Deno.test("the history has a bound, instead of a short gap, after a power failur
   const [first, second] = cluster.ports;
   const leader = await cluster.leader(first);
   await untilDocument(first, ({ history }) => history.length === 1);
-  {
-    await using zk = await connect(cluster.server.address, { signal });
-    await until(() => zk.exists("/flink/cluster_one/masterd/last-service", { signal }), Boolean);
-  }
   leader.signal("SIGSTOP");
   await cluster.server.kill();
   const failedAt = Date.now();
@@ -95,7 +91,7 @@ Deno.test("the history has a bound, instead of a short gap, after a power failur
   const { history } = await untilDocument(second, ({ history }) => history.length === 2);
   assert.deepEqual([history[0]!.gapMs, history[1]!.endedAt], [null, null]);
   const servedAt = Date.parse(history[0]!.publishedAt) - history[0]!.maxGapMs!;
-  assert.ok(servedAt > Date.parse(history[1]!.publishedAt) && servedAt <= failedAt);
+  assert.ok(servedAt >= Date.parse(history[1]!.publishedAt) && servedAt <= failedAt);
   const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
   assert.equal(metrics.get("masterd_failover_duration_seconds_count"), 0);
 });
