@@ -106,7 +106,10 @@ without_sudo() {
   local init="${INIT} --no-workers --command 'sleep 9999' -D masterd.jobmanager.address=7000" path program
   install_binary ann
   power_off 3
-  for path in "${hosts_dir}"/3/root/{opt/masterd,home/ann}; do bindfs -o nonempty "${path}" "${path}"; done
+  for path in "${hosts_dir}"/3/root/{opt/masterd,home/ann}; do
+    mv "${path}" "${hosts_dir}" && mkdir "${path}"
+    bindfs "${hosts_dir}/${path##*/}" "${path}"
+  done
   boot 3
   everywhere "ln -s /usr/lib/cargo/bin/coreutils/* /usr/local/bin && loginctl enable-linger ann"
   ip netns exec host2 nft 'table inet filter { chain input { type filter hook input priority 0; tcp dport 7000 reject; }; }'
@@ -117,7 +120,7 @@ without_sudo() {
   run "echo test | sudo -S true; sudo -n true; ./masterd install-units; sudo -K; ./masterd switchover --to host1:8081"
   everywhere "ls /home/ann/.config/systemd/user/masterd-*jobmanager* && ! ls /etc/systemd/system | grep masterd"
   program="$(on 1 "pgrep -fx 'sleep 9999'")"
-  on 1 "sleep 6 && grep -zx TMOUT=2 /proc/${program}/environ"
+  on 1 "sleep 6 && grep -qzx TMOUT=2 /proc/${program}/environ"
   run ./masterd stop-cluster
   everywhere "! ps -e -o comm | grep -x masterd"
 }
