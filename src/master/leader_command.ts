@@ -20,6 +20,7 @@ import { describeProbe, probe } from "../supervisor/health/probe.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import { type RestartLoopOptions, runWithRestarts } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor, type Unfinished } from "../supervisor/supervisor.ts";
+import { isMount } from "../supervisor/units/presence.ts";
 import { UnitGroup } from "../supervisor/units/unit_group.ts";
 import type { Lease } from "../supervisor/virtual_ip/guarded_addresses.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
@@ -198,9 +199,13 @@ export class LeaderCommand implements AsyncDisposable {
     return isHeld ? this.#supervisor.protection?.unfinished : undefined;
   }
 
+  /** The stop of a mount unit counts as a hook, because no guard can enforce it. */
   get afterStop(): { hasHook: boolean; isFailing: boolean } {
-    const { argv = NO_HOOK } = this.settings.afterStop ?? {};
-    return { hasHook: argv !== NO_HOOK, isFailing: this.#supervisor.isHookFailing };
+    const { argv = NO_HOOK, units = [] } = this.settings.afterStop ?? {};
+    return {
+      hasHook: argv !== NO_HOOK || units.some(isMount),
+      isFailing: this.#supervisor.isHookFailing,
+    };
   }
 
   get settings(): JobmanagerCommand {

@@ -82,6 +82,8 @@ for whom in main all; do
 done
 step partition
 step power_failure
+# Nobody has seen that host unmount.
+run "./masterd history | grep '^host${leader}:.*without proof'"
 step reboot
 
 # The number of a lost row would be missing, or be given out twice.
