@@ -53,6 +53,13 @@ export function unknownService(reason: string): ServiceStatus {
 function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot): ServiceStatus {
   const { virtualIps = [], missingVirtualIps: missing = [], virtualIpConflicts = [] } = status;
   const held = virtualIps.filter((address) => !missing.includes(address));
+  // Without locked memory, the guard can hang with the disk before it has sent the signal.
+  const hasHungDisk = status.hostProblems?.some(({ resource, condition }) =>
+    condition === "hung" && resource.endsWith("directory")
+  );
+  if (hasHungDisk && commandOf(status)?.kind === "stopping") {
+    return unknownService(`${name} is stopping its command, but a disk of that host hangs`);
+  }
   const outage = commandOutage(status) ??
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);

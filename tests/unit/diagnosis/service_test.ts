@@ -21,6 +21,7 @@ type Facts = Partial<ClusterSnapshot>;
 const virtualIps = ["10.0.0.9", "fd00::9"];
 const FAILING = { kind: "failing" };
 const ENDED = { epoch: "7", until: "2026-01-02T03:04:05.678Z", own: true };
+const HUNG = { resource: "run-directory", name: "/run", condition: "hung", detail: "" } as const;
 const CUT_OFF = { connection: { kind: "suspended" } };
 const DEAD = master("c:8081", silent(), { isRegistered: false });
 
@@ -46,6 +47,13 @@ const CASES: readonly [state: string, Facts, RegExp][] = [
   ["up", { masters: [leading("a:8081", { leader: { serviceAddress: "a:80" } })] }, /at a:80$/],
   ["degraded", led({ missingVirtualIps: ["fd00::9"] }), /at 10.0.0.9: it does not hold fd00::9$/],
   ["degraded", led({ program: "app", hostCheck: FAILING }), /its host check fails$/],
+  ["down", led({ command: { kind: "stopping" } }), /its command is stopping$/],
+  [
+    "unknown",
+    led({ command: { kind: "stopping" }, hostProblems: [HUNG] }),
+    /a disk of that host hangs$/,
+  ],
+  ["up", led({ hostProblems: [HUNG] }), /is up on a:8081/],
   ["unknown", led({ hostCheck: FAILING }), /fails its host check$/],
   ["degraded", led({ virtualIpConflicts: [{ address: "x", mac: "m" }] }), /also answers for x$/],
   ["down", led({ missingVirtualIps: virtualIps }), /leads, but does not hold 10.0.0.9 and/],
