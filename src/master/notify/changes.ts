@@ -3,7 +3,7 @@ import { Flag, orAbsent, orNull, Printable, validItems } from "../../base/schema
 import { shortText } from "../../base/text/printable.ts";
 import { applyRules, type Finding, RULES } from "../../diagnosis/rules/diagnosis.ts";
 import { NOTIFY_FAILING } from "../../diagnosis/rules/notify_rules.ts";
-import { type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
+import { answering, type ClusterSnapshot, leaderName } from "../../diagnosis/snapshot.ts";
 import type { NotifyEvent } from "./event.ts";
 import { isIsolated, repeatsAlarm } from "./isolation.ts";
 import { isOut, LongOutage, Outage } from "./long_outage.ts";
@@ -92,6 +92,7 @@ export function judge(
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
     .flatMap(({ name, sentence }) => {
+      if (name === FILES_LEFT_BEHIND.name) return [name, ...lossesOfFiles(snapshot)];
       // Other findings name whichever master leads, or change the servers that they name during one outage.
       if (!namesFailedNodes({ name })) return [name];
       // That sentence also names a leader that has no standby left.
@@ -101,6 +102,15 @@ export function judge(
     });
   if (invalidDaemons(withoutMaintenance(snapshot)).length > 0) problems.push(INVALID_CONFIGURATION);
   return { findings, problems, isIsolated: isIsolated(snapshot) };
+}
+
+/** That warning can stand for days, and must not hide the next loss. The paths of backups differ at their end. */
+function lossesOfFiles(snapshot: ClusterSnapshot): string[] {
+  return answering(snapshot).flatMap(({ name, status: { filesLeftBehind = [] } }) =>
+    filesLeftBehind.map((path) =>
+      shortText(`${FILES_LEFT_BEHIND.name} ${name} ${path.slice(-100)}`)
+    )
+  );
 }
 
 function namesFailedNodes({ name }: Pick<Finding, "name">): boolean {

@@ -252,6 +252,15 @@ Deno.test("a leader without a standby does not count as a missing master", () =>
   assert.deepEqual(problems, ["masters-missing", "masters-missing b:8081"]);
 });
 
+Deno.test("each loss of files is an event, also while an earlier one is reported", () => {
+  const see = observer();
+  for (const filesLeftBehind of [["/srv/data.1"], ["/srv/data.1", "/srv/data"]]) {
+    assert.deepEqual(see(judge(cluster(withStandby({ filesLeftBehind }))), 600), [
+      "warning-files-left-behind",
+    ]);
+  }
+});
+
 Deno.test("a failing validation is an event, also behind another warning", () => {
   const see = observer();
   const withMissing = (status: Parameters<typeof withStandby>[0]) =>
