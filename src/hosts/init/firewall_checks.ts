@@ -47,13 +47,17 @@ function serviceRoutes(
   });
 }
 
-/** masterd tries all addresses of a name, but Java does not try IPv6 if there is an IPv4 address. */
+/**
+ * masterd tries all addresses of a name, but Java does not try IPv6 if there is an IPv4 address. The clients of the
+ * program may not either, and a firewall can cover only IPv4.
+ */
 function usedAddresses(
-  { name, port }: Pick<Route, "name" | "port">,
+  { name, port, isService }: Pick<Route, "name" | "port" | "isService">,
   from: InspectedHost,
 ): readonly string[] {
   const all = addressesOf(name, from);
-  return PEER_PORTS.some((one) => one === port) && all.some(isIPv4) ? all.filter(isIPv4) : all;
+  const prefersIPv4 = isService || PEER_PORTS.some((one) => one === port);
+  return prefersIPv4 && all.some(isIPv4) ? all.filter(isIPv4) : all;
 }
 
 /** Reports the ports of a host that others cannot reach, and the existing servers that it cannot use. */
