@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { trySignal } from "../../../src/os/processes.ts";
 import { until } from "../../support/until.ts";
 import { isAlive } from "../../support/process_tree.ts";
 import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
@@ -78,6 +79,8 @@ Deno.test("after a suspend of the host, the lease has ended although no timer ha
   });
   const { a, b, pid, shared } = cluster;
   const guard = await a.guardPid();
+  // Under libfaketime, a guard can loop after it has done its job, and would keep the master's output open.
+  using _ = { [Symbol.dispose]: () => trySignal(guard, "SIGKILL") };
   for (const one of [a.process.pid, guard]) await freezeWhileIdle(one);
   const suspendedAt = performance.now();
   await a.link.setMode("drop");
