@@ -90,12 +90,13 @@ export class Collector {
     identity: StateIdentity,
     { signal }: CollectOptions,
   ): Promise<void> {
-    const { storage } = this.#options.reader;
+    const { reader: { storage, zk }, fence } = this.#options;
     await eachInParallel(blobs, async ({ name }) => {
       signal.throwIfAborted();
       await storage.delete(`${blobDirectory(identity)}/${name}`, { signal });
     });
-    await storage.removeUnfinished(blobDirectory(identity), { signal });
+    const proveLeadership = () => writeFenced(zk, fence, []);
+    await storage.removeUnfinished(blobDirectory(identity), { proveLeadership, signal });
   }
 
   async #finishDeletions(

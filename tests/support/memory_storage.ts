@@ -1,6 +1,6 @@
 import { abortable, aborted } from "../../src/base/async/abortable.ts";
 import { StorageError, type StorageErrorKind } from "../../src/state/storage/errors.ts";
-import type { BlobInfo, Bytes, Storage } from "../../src/state/storage/storage.ts";
+import type { BlobInfo, Bytes, RemovalOptions, Storage } from "../../src/state/storage/storage.ts";
 import { concatenate } from "../../src/base/bytes.ts";
 
 /** A fault of a storage operation. */
@@ -78,11 +78,12 @@ export class MemoryStorage implements Storage {
   /** Unfinished files, `directory/name`, that `removeUnfinished` deletes. */
   readonly unfinished = new Set<string>();
 
-  removeUnfinished(directory: string, options: { signal: AbortSignal }): Promise<string[]> {
+  async removeUnfinished(directory: string, options: RemovalOptions): Promise<string[]> {
     options.signal.throwIfAborted();
     const left = [...this.unfinished].filter((name) => name.startsWith(`${directory}/`));
+    if (left.length > 0) await options.proveLeadership?.();
     for (const name of left) this.unfinished.delete(name);
-    return Promise.resolve(left);
+    return left;
   }
 
   [Symbol.asyncDispose](): Promise<void> {

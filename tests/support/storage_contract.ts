@@ -70,3 +70,13 @@ export async function checkInvalidNames(storage: Storage): Promise<void> {
   }
   await assert.rejects(listed(storage, "a/b"), refused);
 }
+
+/** The directory must have an unfinished blob. The caller then checks that it is still there. */
+export async function assertFormerLeaderRemovesNothing(
+  storage: Storage,
+  directory: string,
+): Promise<void> {
+  const refusal = new Error("Another master leads");
+  const options = { proveLeadership: () => Promise.reject(refusal), signal: testTimeout() };
+  await assert.rejects(storage.removeUnfinished(directory, options), refusal);
+}

@@ -12,6 +12,7 @@ import {
   checkDirectoryName,
   isNameSegment,
   parseBlobName,
+  type RemovalOptions,
   type Storage,
 } from "./storage.ts";
 import { isTemporaryName, newTemporaryName } from "./unfinished_blobs.ts";
@@ -112,9 +113,10 @@ export class FileStorage implements Storage {
     await this.#remove(name, options);
   }
 
-  async removeUnfinished(directory: string, options: { signal: AbortSignal }): Promise<string[]> {
+  async removeUnfinished(directory: string, options: RemovalOptions): Promise<string[]> {
     const names = await this.#names(directory, options);
     const left = names.filter((name) => isTemporaryName(name) && !this.#unfinished.has(name));
+    if (left.length > 0) await options.proveLeadership?.();
     for (const name of left) await this.#remove(`${directory}/${name}`, options);
     return left;
   }

@@ -36,10 +36,19 @@ export interface Storage extends AsyncDisposable {
   delete(name: string, options: { signal: AbortSignal }): Promise<void>;
   /**
    * Deletes the incomplete blobs of other writers in a directory, and returns their names. This
-   * makes their running writes fail. Call it only as the leader, after a write has proved the
-   * leadership.
+   * makes their running writes fail, so only the leader may call it.
    */
-  removeUnfinished(directory: string, options: { signal: AbortSignal }): Promise<string[]>;
+  removeUnfinished(directory: string, options: RemovalOptions): Promise<string[]>;
+}
+
+export interface RemovalOptions {
+  /**
+   * Runs between the listing and the first deletion, and throws unless the caller still leads. An
+   * earlier proof is not enough: after a freeze, the listing shows the writes of the next leader.
+   * A storage that checks the fence with each deletion does not call it.
+   */
+  proveLeadership?: () => Promise<unknown>;
+  signal: AbortSignal;
 }
 
 const SEGMENT = /^[A-Za-z0-9_~-][A-Za-z0-9._~-]{0,254}$/;

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertFormerLeaderRemovesNothing } from "../../support/storage_contract.ts";
 import { FileStorage } from "../../../src/state/storage/file_storage.ts";
 import { until } from "../../support/until.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
@@ -98,6 +99,7 @@ Deno.test("a blob of a killed writer is not listed, and can be deleted", async (
   assert.deepEqual(await Array.fromAsync(storage.list("state", options)), [
     { name: "old", length: 3 },
   ]);
+  await assertFormerLeaderRemovesNothing(storage, "state");
   assert.deepEqual(await storage.removeUnfinished("state", options), [left]);
   assert.deepEqual(await namesIn(`${root}/state`), ["old"]);
 });

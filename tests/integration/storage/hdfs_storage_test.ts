@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertFormerLeaderRemovesNothing } from "../../support/storage_contract.ts";
 import { WebHdfsCluster } from "../../support/webhdfs_server.ts";
 import { checkInvalidNames, checkStorageContract } from "../../support/storage_contract.ts";
 import {
@@ -146,6 +147,7 @@ Deno.test("removeUnfinished() deletes files of other writers, but not its own", 
   for (const name of [left, ".other", "blob"]) {
     cluster.files.put(`${DIRECTORY}/state-1/${name}`, "x");
   }
+  await assertFormerLeaderRemovesNothing(storage, "state-1");
   const removed: string[][] = [];
   cluster.nameNodes[0]!.intercept = async ({ operation }) => {
     if (operation === "RENAME") removed.push(await storage.removeUnfinished("state-1", { signal }));

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { assertFormerLeaderRemovesNothing } from "../../support/storage_contract.ts";
 import { openS3Storage } from "../../../src/state/storage/s3/s3_storage.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
 import { ACCESS_KEY, SECRET_KEY } from "../../support/s3_server.ts";
@@ -125,6 +126,7 @@ Deno.test("removeUnfinished() deletes only the parts of dead writers", async () 
     await giving.promise;
   }
   const writing = directory.write("state-1/under-way", slow());
+  await assertFormerLeaderRemovesNothing(directory.storage, "state-1");
   assert.deepEqual((await directory.storage.removeUnfinished("state-1", directory)).sort(), left);
   giving.resolve();
   await writing;

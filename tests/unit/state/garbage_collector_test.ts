@@ -173,3 +173,16 @@ Deno.test("collect() of a former leader keeps unfinished blobs", async () => {
   await rejects(store.collect(NOW), "not-leading");
   assert.equal(storage.unfinished.size, 1);
 });
+
+Deno.test("collect() of a leader that is replaced meanwhile keeps its successor's unfinished blobs", async () => {
+  const { fixture, storage, store, directory, addOrphan } = await setUp();
+  addOrphan("a");
+  const deleteBlob = storage.delete.bind(storage);
+  storage.delete = (name, options) => {
+    fixture.ensemble.remove(fixture.latch);
+    storage.unfinished.add(`${directory}/.unfinished-1`);
+    return deleteBlob(name, options);
+  };
+  await rejects(store.collect(NOW), "not-leading");
+  assert.equal(storage.unfinished.size, 1);
+});

@@ -8,6 +8,7 @@ import {
   checkDirectoryName,
   isNameSegment,
   parseBlobName,
+  type RemovalOptions,
   type Storage,
 } from "../storage.ts";
 import type { StorageLocation, StorageOptions } from "../options.ts";
@@ -121,14 +122,14 @@ export class HdfsStorage implements Storage {
     await this.#remove(name, options);
   }
 
-  async removeUnfinished(directory: string, options: { signal: AbortSignal }): Promise<string[]> {
-    const removed: string[] = [];
+  async removeUnfinished(directory: string, options: RemovalOptions): Promise<string[]> {
+    const left: string[] = [];
     for await (const { name } of this.#entries(directory, options)) {
-      if (!isTemporaryName(name) || this.#unfinished.has(name)) continue;
-      await this.#remove(`${directory}/${name}`, options);
-      removed.push(name);
+      if (isTemporaryName(name) && !this.#unfinished.has(name)) left.push(name);
     }
-    return removed;
+    if (left.length > 0) await options.proveLeadership?.();
+    for (const name of left) await this.#remove(`${directory}/${name}`, options);
+    return left;
   }
 
   /** Waits until the leftovers of failed writes are deleted, at most ten seconds. */

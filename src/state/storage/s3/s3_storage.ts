@@ -7,6 +7,7 @@ import {
   checkDirectoryName,
   isNameSegment,
   parseBlobName,
+  type RemovalOptions,
   type Storage,
 } from "../storage.ts";
 import type { StorageLocation, StorageOptions } from "../options.ts";
@@ -106,19 +107,21 @@ export class S3Storage implements Storage {
   /** Aborts unfinished multipart uploads, and returns the names of their blobs. */
   async removeUnfinished(
     directory: string,
-    { signal }: { signal: AbortSignal },
+    { proveLeadership, signal }: RemovalOptions,
   ): Promise<string[]> {
-    const removed: string[] = [];
+    const left: { name: string; uploadId: string }[] = [];
     const listing = this.#listing(directory, signal);
     for await (const { name: segment, uploadId } of listUploads(this.#client, listing)) {
       const name = `${directory}/${segment}`;
-      if (this.#writing.has(name) || !isNameSegment(segment)) continue;
+      if (!this.#writing.has(name) && isNameSegment(segment)) left.push({ name, uploadId });
+    }
+    if (left.length > 0) await proveLeadership?.();
+    for (const { name, uploadId } of left) {
       const act = `delete the parts of ${name}`;
       const request = { act, method: "DELETE", key: this.#keyOf(name), query: { uploadId } };
       await this.#client.send(request, { signal }).catch(ignoreNotFound);
-      removed.push(name);
     }
-    return removed;
+    return left.map(({ name }) => name);
   }
 
   /** Waits until the leftovers of failed writes are deleted, at most ten seconds. */
