@@ -1,4 +1,3 @@
-import document from "./openapi.yaml" with { type: "text" };
 import { textResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
 
@@ -8,6 +7,10 @@ export function openapiRoutes(): Route[] {
     method: "GET",
     path: "/api/v1/openapi.yaml",
     access: "public",
-    answer: () => textResponse(200, document, "application/yaml; charset=utf-8"),
+    answer: async () => {
+      // Loaded at the first request, so that the text stays out of the heap of an idle daemon.
+      const document = await import("./openapi.yaml", { with: { type: "text" } });
+      return textResponse(200, document.default, "application/yaml; charset=utf-8");
+    },
   }];
 }

@@ -6,7 +6,9 @@ import type { ProgressWatch } from "./progress_watch.ts";
 import { connectTcp } from "../../connect.ts";
 import { resolve } from "../../name_lookup.ts";
 
-const READ_BYTES = 65_536;
+// Masters send each other small requests all the time, and their buffers stay until a full garbage collection.
+const FIRST_READ_BYTES = 4096;
+const MAX_READ_BYTES = 65_536;
 // A write to node:tls shows no progress until it is complete.
 const WRITE_BYTES = 262_144;
 
@@ -16,7 +18,7 @@ type Watch = Pick<ProgressWatch, "signal" | "progressed">;
 export class Connection {
   readonly #socket: ByteSocket;
   readonly #watch: Watch;
-  readonly #buffer = new Uint8Array(READ_BYTES);
+  #buffer = new Uint8Array(FIRST_READ_BYTES);
   #unread = this.#buffer.subarray(0, 0);
   #isClosed = false;
 
@@ -34,6 +36,9 @@ export class Connection {
       if (count === null) return null;
       this.#watch.progressed();
       this.#unread = this.#buffer.subarray(0, count);
+      if (count === this.#buffer.length && count < MAX_READ_BYTES) {
+        this.#buffer = new Uint8Array(2 * count);
+      }
     }
     return this.#unread;
   }
