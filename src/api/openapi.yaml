@@ -1227,6 +1227,9 @@ components:
         maxGapMs:
           type: number
           description: An upper bound by the clocks of two hosts, if `gapMs` is null or lacks a part
+        stoppedAt:
+          type: string
+          description: When the program was stopped, if that stop continues in its oldest outage
         afterStop:
           enum: [succeeded, failed, unconfirmed]
           description: The state of its after-stop hook when another master could take over

@@ -126,6 +126,7 @@ export function pastLeadership(recorded: BoundedLeadership): PastLeadership {
     gapMs,
     cause,
     ...recorded.maxGapMs !== undefined && { maxGapMs: recorded.maxGapMs },
+    ...recorded.stoppedAt && { stoppedAt: shortText(recorded.stoppedAt) },
     ...recorded.afterStop && { afterStop: recorded.afterStop },
     ...isForced && { isForced },
     ...outages && {

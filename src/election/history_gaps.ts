@@ -4,21 +4,50 @@ import type { Outage, PastLeadership } from "./history.ts";
 export type BoundedLeadership = PastLeadership & {
   /** The longest that the gap before it can have been. Present only if `gapMs` is unknown, or lacks a part. */
   maxGapMs?: number;
+  /** If the program was stopped before it and stayed stopped: when that was. Its oldest outage then includes the gap. */
+  stoppedAt?: string;
 };
 
 /** Two masters date the start of one outage differently, by a heartbeat and by the offset of their clocks. */
 const SAME_START_MS = 2000;
+/** A master reads its clock twice, for its publication and for an outage that exists by then. */
+const SAME_MOMENT_MS = 100;
 
 /** Readers calculate the bounds, because a former leader can complete its entry long after its successor has begun. */
 export function withGapBounds(history: readonly PastLeadership[]): BoundedLeadership[] {
   return history.map((one, index) => {
     const previous = history[index + 1];
     if (previous === undefined) return one;
-    const maxGapMs = Date.parse(one.publishedAt) - lastServiceMs(previous);
+    const stoppedAt = inheritedStop(history, index);
+    if (stoppedAt !== undefined) return { ...one, stoppedAt };
+    // The gap before a leadership that has never served is shown only as a part of this one.
+    const earlierStop = wasNeverUp(previous) && inheritedStop(history, index + 1);
+    const fromMs = earlierStop ? Date.parse(earlierStop) : lastServiceMs(previous);
+    const maxGapMs = Date.parse(one.publishedAt) - fromMs;
+    if (earlierStop && maxGapMs > (one.gapMs ?? 0)) return { ...one, maxGapMs };
     if (one.gapMs === null) return maxGapMs > 0 ? { ...one, maxGapMs } : one;
     const mayLackPart = previous.ending === null && openOutage(previous) && !one.omitted;
     return mayLackPart && maxGapMs > one.gapMs + SAME_START_MS ? { ...one, maxGapMs } : one;
   });
+}
+
+/** When the program was stopped, if that stop has lasted from an earlier leadership into the one at this index. */
+function inheritedStop(history: readonly PastLeadership[], index: number): string | undefined {
+  const [one, previous] = [history[index]!, history[index + 1]];
+  const first = one.outages?.at(-1);
+  const last = previous && openOutage(previous);
+  if (one.omitted || first?.cause !== "command stopped" || last?.cause !== first.cause) return;
+  if (!beginsWith(one, first)) return;
+  return wasNeverUp(previous!) && inheritedStop(history, index + 1) || last.from;
+}
+
+function beginsWith({ publishedAt }: PastLeadership, { from }: Outage): boolean {
+  return Date.parse(from) - Date.parse(publishedAt) < SAME_MOMENT_MS;
+}
+
+function wasNeverUp(past: PastLeadership): boolean {
+  const outage = openOutage(past);
+  return outage !== undefined && beginsWith(past, outage);
 }
 
 /** The outage that has not ended in this leadership. */

@@ -116,7 +116,7 @@ function keyOf({ epoch, publishedAt, isForced }) {
  */
 function renderOutages(leadership, { nowMs, next }) {
   // The gap before the next leadership includes an outage that has lasted until then.
-  const outages = (leadership.outages ?? []).filter(({ until }) =>
+  const outages = withEarlierStop(leadership).filter(({ until }) =>
     until !== null || next === undefined || next.omitted
   );
   return outages.map(({ from, downMs, count, cause }, index) =>
@@ -129,10 +129,23 @@ function renderOutages(leadership, { nowMs, next }) {
         {},
         countText(count, cause === "host check failed" ? "possible outage" : "outage"),
       ),
-      `${downMs === null ? "" : ` for ${durationText(downMs)}`} in this leadership, ` +
+      `${downMs === null ? "" : ` for ${durationText(downMs)}`}` +
+        `${from === leadership.stoppedAt ? "" : " in this leadership"}, ` +
         `from ${timeText(from, nowMs)}, ${REASONS[cause] ?? REASONS.unknown}`,
     )
   );
+}
+
+/**
+ * The outages of a leadership. If the program was stopped before it, the oldest one begins then.
+ * @param {PastLeadership} leadership
+ */
+function withEarlierStop({ outages = [], stoppedAt }) {
+  return outages.map((one) => {
+    if (stoppedAt === undefined || one !== outages.at(-1)) return one;
+    const earlierMs = Math.max(0, Date.parse(one.from) - Date.parse(stoppedAt)) || 0;
+    return { ...one, from: stoppedAt, downMs: one.downMs === null ? null : one.downMs + earlierMs };
+  });
 }
 
 /**
@@ -161,6 +174,10 @@ function renderGap(leadership) {
   const key = `gap before ${keyOf(leadership)}`;
   if (cause === "first") {
     return element("li", { key, class: "gap" }, "The first leadership of this cluster");
+  }
+  if (leadership.stoppedAt !== undefined) {
+    const reason = REASONS[cause] ?? REASONS.unknown;
+    return element("li", { key, class: "gap" }, `The stopped program moved ${reason}`);
   }
   const isLong = gapMs === null || gapMs >= LONG_GAP_MS;
   const length = gapMs === null ? "A gap of unknown length" : durationText(gapMs);

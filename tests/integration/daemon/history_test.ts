@@ -122,3 +122,23 @@ Deno.test("history has one row for a partition, and a trace of the hook that has
   assert.match(text.split("\n")[1]!, / \d+ ms /);
   assert.doesNotMatch(text, new RegExp(`^localhost:${a.port} .*\\n +outage .* - `, "m"));
 });
+
+Deno.test("history lists one outage if the program stays stopped during a switchover", async () => {
+  await using cluster = await twoMasters({ sessionTimeout: "60 s" });
+  const { masters: [a, b], bothQueued } = cluster;
+  for (const master of [a, b]) await master.configure(SETTINGS);
+  a.start();
+  await a.becomes("leader");
+  b.start();
+  await bothQueued();
+  const history = async () => (await a.home.run("history")).text;
+  await a.home.run("program", "stop");
+  const [, from] = /outage +(\S+)/.exec(await until(history, (text) => text.includes("outage")))!;
+  await a.home.run("switchover");
+  await b.becomes("leader");
+  await a.home.run("program", "start");
+  const text = await until(history, (text) => text.includes("down for"));
+  const rows = text.split("\n").filter((row) => / ms/.test(row));
+  assert.equal(rows.length, 1, text);
+  assert.ok(rows[0]!.includes(from!), text);
+});

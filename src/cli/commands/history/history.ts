@@ -66,7 +66,8 @@ function rowsOf(
   leadership: BoundedLeadership,
   { previous, next }: { previous?: PastLeadership; next?: PastLeadership },
 ): string[][] {
-  const { epoch, publishedAt, endedAt, cause, outages = [], omitted } = leadership;
+  const { epoch, publishedAt, endedAt, cause, outages = [], omitted, stoppedAt } = leadership;
+  const gap = stoppedAt === undefined ? gapText(leadership) : "-";
   const servedAt = next && new Date(lastServiceMs(leadership)).toJSON();
   const end = endedAt ?? (servedAt ? `after ${servedAt}` : "-");
   const remarks = remarksOn(leadership, previous);
@@ -74,8 +75,9 @@ function rowsOf(
   const isInGap = ({ until }: Outage): boolean =>
     until === null && next !== undefined && !next.omitted;
   const rows = [
-    [formatHostPort(leadership), epoch, publishedAt, end, gapText(leadership), cause, remarks],
-    ...outages.filter((one) => !isInGap(one)).map((one) => outageRow(one, next?.omitted?.from)),
+    [formatHostPort(leadership), epoch, publishedAt, end, gap, cause, remarks],
+    ...outages.map((one) => stoppedAt && one === outages.at(-1) ? startingAt(stoppedAt, one) : one)
+      .filter((one) => !isInGap(one)).map((one) => outageRow(one, next?.omitted?.from)),
   ];
   if (omitted === undefined) return rows;
   const { count, from, servedMs } = omitted;
@@ -83,8 +85,13 @@ function rowsOf(
   return [...rows, [`${count} more`, "", from, "-", "-", "repeated failures", served]];
 }
 
+function startingAt(from: string, outage: Outage): Outage {
+  const earlierMs = Math.max(0, Date.parse(outage.from) - Date.parse(from)) || 0;
+  return { ...outage, from, downMs: outage.downMs === null ? null : outage.downMs + earlierMs };
+}
+
 function remarksOn(
-  { cause, omitted, isForced, wasKilled, afterStop }: PastLeadership,
+  { cause, omitted, isForced, wasKilled, afterStop, stoppedAt }: BoundedLeadership,
   previous: PastLeadership | undefined,
 ): string {
   const firstCause = previous && !omitted && openOutage(previous)?.cause;
@@ -92,6 +99,7 @@ function remarksOn(
   const implied = [cause, "command stopped", "zookeeper unavailable"];
   return [
     isForced && "forced takeover",
+    stoppedAt && "the program was stopped before",
     firstCause && !implied.includes(firstCause) && `the gap began with: ${firstCause}`,
     wasKilled && "warning: its command was killed at the end",
     afterStop === "failed" && "warning: its after-stop hook had failed at the end",

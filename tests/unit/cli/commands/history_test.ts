@@ -51,6 +51,27 @@ Deno.test("history keeps the outages that no gap includes", () => {
   assert.match(rows.at(-1)!, /outage .* down for 10000 ms$/);
 });
 
+Deno.test("history lists a stop of the program once, however often leadership has moved meanwhile", () => {
+  const stop = "command stopped";
+  const moved = (epoch: string, seconds: number, rest: Partial<PastLeadership>): PastLeadership =>
+    led(epoch, { publishedAt: at(seconds), cause: "switchover", gapMs: 10_000, ...rest });
+  const earlier = [moved("8", 50, downFrom(50, stop)), led("7", downFrom(40, stop))];
+  const rowsAfter = (newest: PastLeadership): string[] =>
+    historyTable(withGapBounds([newest, ...earlier]), PLAIN).split("\n").slice(1)
+      .filter((row) => / ms|outage/.test(row));
+
+  const ended = { from: at(60), until: at(90), downMs: 30_000, count: 1, cause: stop } as const;
+  const [row, ...others] = rowsAfter(moved("9", 60, { outages: [ended] }));
+  assert.match(row!, new RegExp(`outage +${at(40)} +${at(90)} .* down for 50000 ms$`));
+  assert.deepEqual(others, []);
+  assert.match(
+    rowsAfter(moved("9", 60, downFrom(60, stop))).join(),
+    /^ +outage .*:40\.000Z .* then$/,
+  );
+  assert.match(rowsAfter(moved("9", 60, {})).join(), /^[^,]* at most 20000 ms +switchover$/);
+  assert.equal(rowsAfter(moved("9", 60, downFrom(70, stop))).length, 2);
+});
+
 Deno.test("history warns of a hook unless it has succeeded", () => {
   assert.match(rowsOf({ afterStop: "failed" })[1]!, /warning: its after-stop hook had failed/);
   assert.match(rowsOf({ afterStop: "unconfirmed" })[1]!, /warning: replaced without proof/);
