@@ -18,6 +18,9 @@ import type { Configuration } from "../../../config/configuration.ts";
 import { electedMasters } from "../../../diagnosis/collect/configured_cluster.ts";
 import { isSameName } from "../../../diagnosis/text.ts";
 
+const INTERRUPTED =
+  "interrupted: cancelling the switchover, unless the leader is already stopping its command";
+
 /** Transfers leadership to another master and prints the result in one line. */
 export async function switchover(context: CommandContext): Promise<number> {
   const { options } = context;
@@ -43,7 +46,7 @@ export async function switchover(context: CommandContext): Promise<number> {
     const failure = result.kind === "refused" ? EXIT_FAILED : EXIT_NOT_COMPLETED;
     const code = isDone ? EXIT_OK : failure;
     return printOutcome({ code, message, json: toJson(result, message) }, context);
-  }, () => "interrupted: cancelling the switchover");
+  }, () => INTERRUPTED);
 }
 
 /** The master in `--to` or in the operand, as `host:port`. */
