@@ -23,15 +23,20 @@ interface CheckOptions extends Operation {
   /** By default those of all masters. */
   hosts?: readonly Host[];
   lacksWatchdogChoice?: boolean;
+  /** Accepts a list whose units are all protected. One that is under repair must not block an unrelated change. */
+  isOnlyForNewUnits?: boolean;
 }
 
-/** Throws if a listed unit cannot be safe. A host that is down makes this check itself before it protects a unit. */
+/**
+ * Throws if a listed unit cannot be safe, and returns whether one lacks its protection on some host. A host that is down
+ * makes this check itself before it protects a unit.
+ */
 export async function requireSafeUnits(
   configuration: Configuration,
   options: CheckOptions,
-): Promise<void> {
+): Promise<{ hasNewUnit: boolean }> {
   const { units, afterStop } = configuration.jobmanager.command ?? {};
-  if (units === undefined) return;
+  if (units === undefined) return { hasNewUnit: false };
   const hosts = options.hosts ?? await masterHosts(configuration);
   const plan = {
     units,
@@ -39,9 +44,11 @@ export async function requireSafeUnits(
     savedPaths: [...configuration.state.files?.paths.values() ?? []],
     lacksWatchdogChoice: options.lacksWatchdogChoice,
   };
+  let hasNewUnit = false;
   const found = await Promise.all(
     distinctHosts(hosts).map(async (host) => {
       const facts = await readUnitFacts(host, units, options);
+      if (facts?.units.some(({ IsOwn }) => !IsOwn)) hasNewUnit = true;
       const refusals = facts ? unitRefusals(facts, plan) : [];
       if (hosts.filter(({ key }) => key === host.key).length > 1) {
         refusals.push("two masters cannot share the units of one host; name each host once");
@@ -52,11 +59,12 @@ export async function requireSafeUnits(
   const lines = [...Map.groupBy(found.flat(), ({ text }) => text)].map(([text, all]) =>
     `  ${all.map(({ host }) => host).join(", ")}: ${text}`
   );
-  if (lines.length > 0) {
+  if (lines.length > 0 && (hasNewUnit || !options.isOnlyForNewUnits)) {
     throw new OperationError(
       `Nothing was changed, because these units cannot fail over safely:\n${lines.join("\n")}`,
     );
   }
+  return { hasNewUnit };
 }
 
 /** Writes the drop-in files of this host. Returns whether one has changed. */

@@ -2,7 +2,10 @@ import { misspellingWarnings } from "../../../config/precedence.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { clusterHosts, deployConfiguration, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
+import { configuredMasters } from "../../../hosts/host.ts";
 import { isProgramStopped } from "../../../hosts/maintenance.ts";
+import { requireSafeUnits } from "../../../hosts/program_units/protection.ts";
+import { completeUnits } from "../../../hosts/units/cluster_units.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
@@ -32,17 +35,25 @@ export async function deployCluster(context: CommandContext): Promise<number> {
       );
     }
     const isForced = context.options.flag("force");
-    const tellMasters = () =>
-      afterDeployment(configuration, { ...operation, isRollback: mode === "rollback" });
+    const isRollback = mode === "rollback";
+    const check = { ...operation, isOnlyForNewUnits: true };
+    const hasNewUnit = !isRollback && (await requireSafeUnits(configuration, check)).hasNewUnit;
+    const finish = async (): Promise<void> => {
+      // A master that boots before the rolling restart reads the new list, and starts only protected units.
+      const listHosts = async () =>
+        (await configuredMasters(configuration)).map(({ host }) => host);
+      if (hasNewUnit) await completeUnits({ ...operation, listHosts });
+      await afterDeployment(configuration, { ...operation, isRollback });
+    };
     if (installation.package && !mode) {
       const exitCode = await deployConfiguration(hosts, operation, { isForced });
-      await tellMasters();
+      await finish();
       return exitCode;
     }
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
       isForced,
-      isProgramStopped: mode === "rollback" &&
+      isProgramStopped: isRollback &&
         await isProgramStopped(configuration, operation.signal),
       isPartial: context.options.flag("partial"),
     });
@@ -52,7 +63,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
           "For changes of the configuration, try masterd reload.",
       );
     }
-    if (hasSwitched || exitCode === 0 && mode !== "dry-run") await tellMasters();
+    if (hasSwitched || exitCode === 0 && mode !== "dry-run") await finish();
     return exitCode;
   });
 }
