@@ -4,7 +4,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { type RequiredFile, requiredFiles } from "../config/required_files/required_files.ts";
 import type { CommandUser } from "../supervisor/launch/command_user.ts";
 import { findMissingFiles, type MissingFile } from "../supervisor/launch/program_check.ts";
-import { unitObstacle } from "../supervisor/units/unit_group.ts";
+import { unitObstacle, unusableUnit } from "../supervisor/units/unit_group.ts";
 import type { DefectText } from "./policy/defects.ts";
 
 const INTERVAL_MS = 10_000;
@@ -19,6 +19,8 @@ export async function watchProgram(
     const { units } = configuration().jobmanager.command ?? {};
     const reason = units && await unitObstacle(units);
     if (reason) return { reason, advice: "Run `masterd install-units`" };
+    const unusable = units && await unusableUnit(units, signal);
+    if (unusable) return unusable;
     const directory = Deno.cwd();
     const files = requiredFiles(configuration(), directory);
     const [missing] = await findMissingFiles(files, { cwd: ".", user, signal });

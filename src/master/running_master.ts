@@ -140,7 +140,9 @@ export class RunningMaster implements Running {
   #informObservers(signal: AbortSignal): Promise<void> {
     const { leader, hostCheck } = this.#master;
     const { services: { connection, zookeeper }, heartbeat, command, virtualIps } = this.components;
-    const evidence = [hostCheck, virtualIps].flatMap((part) => part?.evidence ?? []);
+    const evidence = [hostCheck, virtualIps, command?.units].flatMap((part) =>
+      part?.evidence ?? []
+    );
     const values = { leader, connection, zookeeper, heartbeat, command: command?.state, evidence };
     const afterStop = command && (() => command.afterStop);
     return this.#reporters.observer.follow({ ...values, afterStop }, signal);

@@ -45,13 +45,30 @@ on 1 curl -s localhost:8081/metrics | grep -F 'masterd_unit_state{unit="nginx.se
 run "./masterd program restart; ./masterd program stop; systemctl is-active nginx && exit 1; ./masterd program start"
 echo "ok: two commands give a served address, and only the leader runs the unit"
 
+on 1 "mkdir -p /run/systemd/system/nginx.service.d && cd /run/systemd/system/nginx.service.d
+  printf '[Service]\nExecStartPre=sleep 4\n' >slow.conf; systemctl daemon-reload; systemctl restart nginx
+  rm slow.conf; systemctl daemon-reload; systemctl reload nginx"
+wait_for 30 says 'command stopped +down for ([4-9]|[1-9][0-9])[0-9]{3} ms' './masterd history | sed -n 3p' >/dev/null
+echo "ok: the history lists a restart by systemctl"
+
+on 2 systemctl mask nginx
+wait_for 60 says 'host2.*nginx.service is masked' './masterd doctor' >/dev/null
+run ./masterd deploy-cluster
+on 2 systemctl unmask nginx
+run ./masterd status --wait=120
+echo "ok: a standby with a masked unit is reported"
+
 on 1 "echo nonsense >/etc/nginx/conf.d/broken.conf; systemctl stop nginx"
 wait_for 90 is_served
 says 'nginx.service has not started.*broken.conf' './masterd doctor'
 run "rm /etc/nginx/conf.d/broken.conf; ./masterd program start; ./masterd status --wait=120"
 echo "ok: repeated failures move the unit, and doctor shows its journal"
 
+says 'Nothing was changed.*ngin.service is missing' \
+  "sed -i 's/^masterd.jobmanager.units:.*/& ngin/' conf/flink-conf.yaml; ./masterd deploy-cluster"
 list_units 'srv-my\\x2ddata.mount nginx'
+# A master that boots now reads the new list.
+everywhere 'test -e /etc/systemd/system/srv-my*data.mount.d/zz-masterd.conf'
 run "./masterd rolling-restart; ./masterd switchover --to host1:8081; mountpoint /srv/my-data"
 on 2 mount /srv/my-data
 says 'critical: .*data.mount on host2' './masterd doctor'

@@ -30,11 +30,12 @@ export function parseUnitProperties(text: string): UnitProperties[] {
   );
 }
 
-export function journalOf(unit: string, signal: AbortSignal): Promise<string> {
-  return outputOf(
-    ["journalctl", "--quiet", "--boot", "--output=cat", "--lines=10", "--unit", unit],
-    signal,
-  );
+export function journalOf(
+  unit: string,
+  { since, signal }: { since: Date; signal: AbortSignal },
+): Promise<string> {
+  const lines = ["--boot", `--since=@${Math.floor(since.getTime() / 1000)}`, "--lines=10"];
+  return outputOf(["journalctl", "--quiet", "--output=cat", ...lines, "--unit", unit], signal);
 }
 
 /** A shell loads the program, because this thread waits for that. With the variable, it would report to systemd as the daemon. */

@@ -9,18 +9,20 @@ import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { TimeLimit } from "../../base/async/time_limit.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { ignoreMissing } from "../../os/files.ts";
 import { RotatingLog } from "../../os/log/rotating_log.ts";
 import { readProcess } from "../../os/processes.ts";
 import type { RunContext } from "../command_options.ts";
 import { type CommandEnd, CommandStartError } from "../command_state.ts";
 import { probe } from "../health/probe.ts";
+import { ServiceEvidence } from "../health/service_evidence.ts";
 import type { RunningCommand } from "../running_command.ts";
 import { Supervisor } from "../supervisor.ts";
 import { closeGate, dropInPath, openGate } from "./gate.ts";
 import { cgroupRoot, isMount, isPresent, killService } from "./presence.ts";
 import { journalOf, showUnits, STOP, systemctl } from "./systemctl.ts";
-import { type UnitFailure, UnitMonitor } from "./unit_monitor.ts";
+import { QUERY_TIMEOUT_MS, type UnitFailure, UnitMonitor } from "./unit_monitor.ts";
 
 /** `changing`: systemd restarts, reloads or stops it. `stray`: it is active although this master has not started it. */
 export const UNIT_STATES = ["active", "changing", "inactive", "failed", "stray"] as const;
@@ -53,13 +55,36 @@ export async function unitObstacle(units: readonly string[]): Promise<string | u
   }
 }
 
+/** Finds a unit that was masked or uninstalled since the setup. Rejects if systemd does not answer. */
+export async function unusableUnit(
+  units: readonly string[],
+  signal: AbortSignal,
+): Promise<{ reason: string; advice: string } | undefined> {
+  const found = await abandonAfter(
+    (signal) => showUnits(units, { names: "LoadState", signal }),
+    { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal },
+  );
+  const index = found.findIndex(({ LoadState }) => LoadState !== "loaded");
+  const unit = units[index];
+  if (unit === undefined) return undefined;
+  return found[index]!.LoadState === "masked"
+    ? { reason: `${unit} is masked`, advice: `Run \`systemctl unmask ${quoted(unit)}\` there` }
+    : {
+      reason: `${unit} is missing or invalid`,
+      advice: "Install or repair it there, and run `systemctl daemon-reload`",
+    };
+}
+
 export class UnitGroup {
+  readonly evidence = new ServiceEvidence("command stopped");
   readonly #supervisor: Supervisor;
   readonly #options: UnitGroupOptions;
   /** `ended` aborts when the guard has cleaned up. */
   #guarded: { command: RunningCommand; ended: AbortSignal; wasReady?: true } | undefined;
   #monitor: UnitMonitor | undefined;
   #failed: string | undefined;
+  /** By the wall clock of the journal. Earlier lines would explain an earlier failure. */
+  #startedAt = new Date();
   /** The stop of a failed unit and of those after it. */
   #stopping: Promise<unknown> = Promise.resolve();
 
@@ -99,6 +124,7 @@ export class UnitGroup {
     await abortable(this.#stopping, signal);
     const guarded = this.#guarded ?? await this.#startGuarded(context, signal);
     const { units, settings } = this.#options;
+    this.#startedAt = new Date();
     using either = new AnySignal([signal, guarded.ended]);
     using limit = new TimeLimit({
       ms: settings().readyTimeoutMs,
@@ -175,10 +201,10 @@ export class UnitGroup {
 
   #follow(command: RunningCommand): RunningCommand {
     const { units, settings } = this.#options;
-    const monitor = this.#monitor = new UnitMonitor(
-      units,
-      () => this.#stopTimeoutMs + settings().readyTimeoutMs,
-    );
+    const monitor = this.#monitor = new UnitMonitor(units, {
+      limitMs: () => this.#stopTimeoutMs + settings().readyTimeoutMs,
+      evidence: this.evidence,
+    });
     const stopped = new AbortController();
     const untilEnd = async (): Promise<CommandEnd> => {
       using either = new AnySignal([stopped.signal, this.#guarded?.ended ?? AbortSignal.abort()]);
@@ -215,8 +241,11 @@ export class UnitGroup {
     const { units, log, logger } = this.#options;
     this.#failed = unit;
     logger.error("a unit has failed", { error });
-    const copyJournal = async (signal: AbortSignal): Promise<void> =>
-      await log.write(new TextEncoder().encode(await journalOf(unit, signal)));
+    const copyJournal = async (signal: AbortSignal): Promise<void> => {
+      // A start that systemd has refused leaves no lines.
+      const text = await journalOf(unit, { since: this.#startedAt, signal }) || `${error}\n`;
+      await log.write(new TextEncoder().encode(text));
+    };
     await abandonAfter(copyJournal, { act: "Copying the journal", timeoutMs: JOURNAL_TIMEOUT_MS })
       .catch((error) => logger.warn("cannot copy the journal", { unit, error }));
     if (!this.#guarded?.wasReady) return void await this.stop();

@@ -4,6 +4,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { readProcess } from "../../os/processes.ts";
+import type { ServiceEvidence } from "../health/service_evidence.ts";
 import { isPresent } from "./presence.ts";
 import { showUnits, type UnitProperties } from "./systemctl.ts";
 
@@ -15,7 +16,7 @@ export interface UnitFailure {
 const POLL_MS = 200;
 /** systemd is asked this often even if the kernel shows no change. */
 const QUERY_INTERVAL_MS = 5000;
-const QUERY_TIMEOUT_MS = 10_000;
+export const QUERY_TIMEOUT_MS = 10_000;
 const PROPERTIES = "ActiveState,Job,Result,MainPID,InvocationID";
 
 /** A unit has a job throughout `systemctl restart`. After a crash or a plain stop, it is inactive without one. */
@@ -28,16 +29,29 @@ export function unitCondition(
   return state === "active" ? "active" : "ended";
 }
 
+/** A unit serves during a reload, and until its restart begins. */
+function isRestarting(unit: UnitProperties): boolean {
+  return unitCondition(unit) === "changing" &&
+    !["active", "reloading", "refreshing"].includes(unit.ActiveState ?? "");
+}
+
 export class UnitMonitor {
   readonly #units: readonly string[];
+  readonly #evidence: ServiceEvidence;
   /** For a restart or reload. */
   readonly #limitMs: () => number;
   #known: readonly UnitProperties[] = [];
   /** The start of a restart or reload after which no health check has passed. */
   #changedAt: number | undefined;
 
-  constructor(units: readonly string[], limitMs: () => number) {
+  /** `evidence` fails during a restart, which is an outage although the program does not end. */
+  constructor(
+    units: readonly string[],
+    { limitMs, evidence }: { limitMs: () => number; evidence: ServiceEvidence },
+  ) {
     this.#units = units;
+    this.#evidence = evidence;
+    evidence.record({ hasPassed: true, at: monotonicNow() });
     this.#limitMs = limitMs;
   }
 
@@ -51,6 +65,9 @@ export class UnitMonitor {
     let [seen, askedAt, settledAt] = ["", 0, monotonicNow()];
     for (;; await delay(POLL_MS, { signal })) {
       const [traces, now] = [this.#traces(), monotonicNow()];
+      if (traces === seen && !this.#known.some(isRestarting)) {
+        this.#evidence.record({ hasPassed: true, at: now });
+      }
       if (this.changing.length === 0) {
         settledAt = now;
         if (traces === seen && now - askedAt < QUERY_INTERVAL_MS) continue;
@@ -100,6 +117,9 @@ export class UnitMonitor {
       old.InvocationID !== found[index]?.InvocationID
     );
     this.#known = found;
+    if (isRestarted || found.some(isRestarting)) {
+      this.#evidence.record({ hasPassed: false, at: monotonicNow() });
+    }
     if (isRestarted || this.changing.length > 0) this.#changedAt ??= monotonicNow();
   }
 
