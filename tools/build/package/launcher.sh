@@ -40,6 +40,9 @@ masterd_flags=(@FLAGS@)
 # These processes have little to compile: of V8's three compilers, only Maglev repays its time and memory.
 [[ $1 != @(jobmanager|taskmanager|guard|release) ]] ||
   masterd_flags=("${masterd_flags[@]/--v8-flags=/--v8-flags=--no-turbofan,--no-sparkplug,}")
+# By default, V8 lets 8 MB of garbage accumulate, which is a third of a master's heap.
+[[ $1 != jobmanager ]] ||
+  masterd_flags=("${masterd_flags[@]/--heap-growing-percent=30/--optimize-for-size,--heap-growing-percent=15}")
 
 # On SIGUSR1, `deno run` opens a debugger to all local users, so loader.mjs takes that signal away from Deno. But
 # `masterd run` must receive it to forward it. `deno bench` evaluates a module without that handler, for 80 MB more.
