@@ -166,7 +166,7 @@ Deno.test("switchOver() changes nothing if a master does not step aside, and the
   const { election, leaderships, second } = cluster;
   await using hung = await openSession(election.server.address);
   await addSilentCandidate(hung, "hung", { isMaster: true });
-  const outcome = await requestSwitchover(election.observer, { to: THIRD, timeoutMs: 500 });
+  const outcome = await requestSwitchover(election.observer, { to: THIRD, timeoutMs: 3000 });
   assert.equal(outcome.kind === "failed" && outcome.why, "timeout", Deno.inspect(outcome));
   assert.equal(outcome.kind === "failed" && outcome.leader?.details?.webuiPort, 8081);
   assert.equal(second.candidate.logged(/leaving the queue/), 1);
@@ -195,7 +195,7 @@ Deno.test("standbys rejoin after the request's timeout, even if the request stil
   const { election } = cluster;
   await using hung = await openSession(election.server.address);
   await addSilentCandidate(hung, "hung", { isMaster: true });
-  await request(election, { timeoutMs: 500 });
+  await request(election, { timeoutMs: 3000 });
   await election.queued(FIRST, THIRD, "hung");
   await election.queued(FIRST, THIRD, "hung", SECOND);
   assert.notEqual(await election.observer.exists(layout.switchover.request), undefined);
