@@ -98,7 +98,8 @@ Deno.test("server checks use TLS, and a replaced certificate must have the name 
   await using secured = await SecuredServer.start({ transport: "TLS", login: "none" });
   const zooCfg = `server.1=localhost\nsecureClientPort=${secured.tlsAddress.split(":")[1]}\n`;
   await Deno.writeTextFile(secured.path("conf/zoo.cfg"), zooCfg);
-  assert.match((await secured.run("quorum-status")).text, /standalone/);
+  // On a busy machine, the first handshake of a JVM takes longer than the command waits.
+  await until(() => secured.run("quorum-status"), ({ text }) => text.includes("standalone"));
   await secured.issueCertificates(["other.test"]);
   await assertRefused(await secured.configure(), /is for other.test, not for localhost/);
   await using _zk = await open(
