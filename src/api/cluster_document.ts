@@ -1,7 +1,7 @@
 import type { BoundedLeadership } from "../election/history_gaps.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
-import type { UnitStatus } from "../supervisor/units/unit_group.ts";
+import type { UnitStatus } from "../supervisor/units/unit_status.ts";
 import type { CommandStatus, WorkerStatus } from "./status.ts";
 import type { StateStatus } from "../state/status.ts";
 

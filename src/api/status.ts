@@ -8,7 +8,7 @@ import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
 import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
-import type { UnitStatus } from "../supervisor/units/unit_group.ts";
+import type { UnitStatus } from "../supervisor/units/unit_status.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";

@@ -32,8 +32,8 @@ export interface Candidate {
   state?: Pick<StateService, "open"> & Partial<Pick<StateService, "prepare" | "openUnavailable">>;
   /** Absent where no command is configured. */
   command?:
-    & Pick<LeaderCommand, "untilClean" | "standBy" | "prepare" | "start">
-    & Partial<Pick<LeaderCommand, "stopForMove" | "untilReleased">>;
+    & Pick<LeaderCommand, "standBy" | "prepare" | "start">
+    & Partial<Pick<LeaderCommand, "stopForMove" | "release">>;
   /** Absent without ZooKeeper. */
   program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
@@ -78,7 +78,7 @@ export async function takePartInElections(
 async function runCandidacy(candidate: Candidate, signal: AbortSignal): Promise<void> {
   const { command, logger } = candidate;
   signal.throwIfAborted();
-  await command?.untilClean(signal);
+  await command?.release?.untilClean(signal);
   const elected = winElection(candidate, signal);
   while (true) {
     const leadership = await standBy(elected, candidate, signal);
@@ -89,7 +89,7 @@ async function runCandidacy(candidate: Candidate, signal: AbortSignal): Promise<
     });
     const decided = new AbortController();
     elected.then(() => decided.abort(), () => decided.abort());
-    await command?.untilClean(decided.signal).catch(() => {});
+    await command?.release?.untilClean(decided.signal).catch(() => {});
   }
 }
 
@@ -267,7 +267,7 @@ async function beforeRestart(
   const restoresFiles = role.phase.kind === "elected";
   const defect = await state?.refresh({ address, restoresFiles, signal: term.ended });
   if (defect === undefined) return;
-  await command?.untilReleased?.(term.ended);
+  await command?.release?.untilReleased(term.ended);
   term.giveUp(defect);
 }
 

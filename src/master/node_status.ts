@@ -13,7 +13,7 @@ import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.t
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
 import { CLOCK_WARNING_MS } from "../diagnosis/rules/clock_rules.ts";
-import type { UnitStatus } from "../supervisor/units/unit_group.ts";
+import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import { type Phase, roleName } from "./role.ts";
 
 /** The data for the status of a master. `rpcPort` is 0 while no port is bound. */
@@ -28,7 +28,7 @@ export interface NodeFacts extends LeaderAddress {
   /** The state of the leader's command, if one is configured. */
   command?: CommandState | { kind: "stopped" };
   program?: string;
-  units?: readonly UnitStatus[];
+  unitReport?: UnitReport;
   virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */
   commandMemory?: number;
@@ -91,7 +91,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     workers,
     command: command ? { ...command, ...(memory ? { memoryBytes: memory } : {}) } : null,
     ...(facts.program && { program: basename(facts.program) }),
-    ...(facts.units && { units: facts.units }),
+    ...facts.unitReport,
     ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,
     ...(failsafe ? { failsafe } : {}),

@@ -1,6 +1,5 @@
 import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { stopNeedsOf } from "../config/stop_needs.ts";
-import { NO_HOOK } from "../supervisor/command_options.ts";
 import { longestStopGrace } from "../supervisor/lease_reserve.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import type { SessionRecorder } from "../supervisor/release/session_recorder.ts";
@@ -31,9 +30,7 @@ export async function openWatchdog(
     // The same after a restart, so that an attempt of a dead daemon is found and killed.
     id: watchdog.path.replace("/dev/", ""),
     // A test must not stop units that somebody else has started.
-    afterStop: hook && hook.argv !== NO_HOOK
-      ? { ...hook, units: undefined, environment, cwd: Deno.cwd() }
-      : undefined,
+    afterStop: hook?.argv ? { ...hook, units: undefined, environment, cwd: Deno.cwd() } : undefined,
   };
   return await Watchdog.open({
     ...watchdog,
@@ -45,7 +42,7 @@ export async function openWatchdog(
       return longestStopGrace({ sessionTimeoutMs, tickTimeMs: zookeeper.tickTimeMs });
     },
     testHook: async () => (await runAfterStop(test, { logger }))?.reason,
-    cleanUp: async () => await command?.cleanUp(),
+    cleanUp: async () => await command?.release.cleanUp(),
     onArmed: recorder.watchdogChanged,
     system: watchdogSystem,
     logger,

@@ -4,7 +4,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { type RequiredFile, requiredFiles } from "../config/required_files/required_files.ts";
 import type { CommandUser } from "../supervisor/launch/command_user.ts";
 import { findMissingFiles, type MissingFile } from "../supervisor/launch/program_check.ts";
-import { unitObstacle, unusableUnit } from "../supervisor/units/unit_group.ts";
+import type { Program } from "../supervisor/program.ts";
 import type { DefectText } from "./policy/defects.ts";
 
 const INTERVAL_MS = 10_000;
@@ -12,15 +12,16 @@ const INTERVAL_MS = 10_000;
 /** Checks regularly whether this master could start its command, so that a failover is not the first to find out. */
 export async function watchProgram(
   configuration: () => Configuration,
-  { user, onResult }: { user?: CommandUser; onResult: (problem: DefectText | undefined) => void },
+  { program, user, onResult }: {
+    program?: Program;
+    user?: CommandUser;
+    onResult: (problem: DefectText | undefined) => void;
+  },
   signal: AbortSignal,
 ): Promise<void> {
   const findDefect = async () => {
-    const { units } = configuration().jobmanager.command ?? {};
-    const reason = units && await unitObstacle(units);
-    if (reason) return { reason, advice: "Run `masterd install-units`" };
-    const unusable = units && await unusableUnit(units, signal);
-    if (unusable) return unusable;
+    const obstacle = await program?.findObstacle?.(signal);
+    if (obstacle) return obstacle;
     const directory = Deno.cwd();
     const files = requiredFiles(configuration(), directory);
     const [missing] = await findMissingFiles(files, { cwd: ".", user, signal });

@@ -100,10 +100,10 @@ export class RunningMaster implements Running {
     return {
       connection: services.connection.value,
       command: command?.status,
-      units: command?.units?.status,
-      commandMemory: command?.units
-        ? undefined
-        : this.#reporters.commandMemory.of(command?.state.value),
+      unitReport: command?.program.report,
+      commandMemory: command?.program.isProcess
+        ? this.#reporters.commandMemory.of(command.state.value)
+        : undefined,
       state: state?.status ?? null,
       stateAccess: state?.access,
       unsavedChanges: state?.unsavedChanges,
@@ -140,7 +140,7 @@ export class RunningMaster implements Running {
   #informObservers(signal: AbortSignal): Promise<void> {
     const { leader, hostCheck } = this.#master;
     const { services: { connection, zookeeper }, heartbeat, command, virtualIps } = this.components;
-    const evidence = [hostCheck, virtualIps, command?.units].flatMap((part) =>
+    const evidence = [hostCheck, virtualIps, command?.program].flatMap((part) =>
       part?.evidence ?? []
     );
     const values = { leader, connection, zookeeper, heartbeat, command: command?.state, evidence };
@@ -161,7 +161,8 @@ export class RunningMaster implements Running {
       this.#programDefect = problem;
       this.#wasCheckedAsLeader = this.#master.role.name === "leader";
     };
-    return watchProgram(() => settings().configuration, { user, onResult }, signal);
+    const { program } = this.components.command ?? {};
+    return watchProgram(() => settings().configuration, { program, user, onResult }, signal);
   }
 
   /** After the deadline, leadership must be reported lost; otherwise, this process is not working correctly. */

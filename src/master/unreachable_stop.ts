@@ -3,8 +3,12 @@
  * end, and the service is down until it has exited.
  * @module
  */
-import { abandonAfter } from "../base/async/abortable.ts";
+import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import type { Logger } from "../base/log/logger.ts";
+import type { CommandState } from "../supervisor/command_state.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { readCandidates } from "../election/candidates.ts";
 import { RANKS } from "../election/fitness.ts";
@@ -23,6 +27,34 @@ export interface UnreachableStopOptions {
 
 const INTERVAL_MS = 250;
 const REQUEST_LIMIT_MS = 5000;
+
+/** Calls `kill` for each stop that is overdue, until `end` settles. */
+export async function limitStops(
+  state: LatestValue<CommandState>,
+  { kill, logger, end, ...options }: UnreachableStopOptions & {
+    kill: () => Promise<void>;
+    logger: Logger;
+    end: Promise<unknown>;
+  },
+): Promise<void> {
+  const killIfOverdue = async (signal: AbortSignal): Promise<void> => {
+    await untilStopIsOverdue(options, signal);
+    signal.throwIfAborted();
+    logger.warn("shortening the stop: no address is reachable, and another master can serve");
+    await kill();
+    await aborted(signal);
+  };
+  const limitEach = async (signal: AbortSignal): Promise<void> => {
+    while (!signal.aborted) {
+      const stop = await state.until(({ kind }) => kind === "stopping", { signal });
+      await runTogether(
+        [killIfOverdue, (signal) => state.until((now) => now !== stop, { signal })],
+        signal,
+      );
+    }
+  };
+  await runTogether([limitEach, () => Promise.allSettled([end])], new AbortController().signal);
+}
 
 /**
  * Call this when a stop begins. It returns when the command must be killed, or rejects with the signal's reason. The

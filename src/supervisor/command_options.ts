@@ -20,18 +20,23 @@ export interface RelayedEnsemble {
 export interface Hook {
   argv: Argv;
   timeoutMs: number;
-  /** The systemd units that after-stop ends, within the same timeout. */
-  units?: readonly string[];
 }
 
-/** The program of an after-stop that has only units to end. */
-export const NO_HOOK: Argv = ["true"];
+/** What follows each run, within one timeout: the end of its systemd units, the after-stop hook, or both. */
+export interface Cleanup {
+  units?: readonly string[];
+  argv?: Argv;
+  timeoutMs: number;
+}
 
 /** A hook with all that another process needs to run it. */
 export interface HookCall extends Hook {
   environment: Readonly<Record<string, string>>;
   cwd: string;
 }
+
+/** A cleanup with all that another process needs to run it. */
+export type CleanupCall = Cleanup & Omit<HookCall, "argv">;
 
 /** A command, and how it is stopped and logged. */
 export interface CommandOptions {
@@ -43,7 +48,7 @@ export interface CommandOptions {
   /** SIGTERM by default. */
   stopSignal?: Deno.Signal;
   beforeStart?: Hook;
-  afterStop?: Hook;
+  afterStop?: Cleanup;
   /** A log file that reaches this size is rotated. */
   logMaxBytes: number;
   /** The working directory of the command; that of the daemon by default. */

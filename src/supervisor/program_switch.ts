@@ -7,8 +7,7 @@ export type Wanted = "running" | "stopped" | "unknown";
 
 /** Whether operators want the program to run. It ends runs from outside, so their end is never counted as a failure. */
 export class ProgramSwitch {
-  /** Called when the program is stopped, before any run is interrupted. */
-  onStop: () => void = () => {};
+  readonly #stopListeners: (() => void)[] = [];
   readonly #runs = new LatestValue(0);
   #wanted: Wanted;
   #interrupt = new AbortController();
@@ -21,10 +20,15 @@ export class ProgramSwitch {
     return this.#wanted === "stopped";
   }
 
+  /** The listener is called when the program is stopped, before any run is interrupted. */
+  onStop(listener: () => void): void {
+    this.#stopListeners.push(listener);
+  }
+
   set(wanted: "running" | "stopped"): void {
     if (wanted === this.#wanted) return;
     this.#wanted = wanted;
-    if (this.isStopped) this.onStop();
+    if (this.isStopped) this.#stopListeners.forEach((listener) => listener());
     this.restart();
   }
 

@@ -135,7 +135,7 @@ async function runUntilEnd(
 }
 
 async function checkHealth(
-  { pid, workloadId }: RunningCommand,
+  { pid, workloadId, probe: ownProbe }: RunningCommand,
   { environment }: RunContext,
   { health, past, onState, logger }: RunOptions,
   signal: AbortSignal,
@@ -178,7 +178,8 @@ async function checkHealth(
   // With changed options, the timeout and the count of failures start again.
   while (verdict === undefined && !signal.aborted) {
     const used = health?.value;
-    const probe = used && { health: used, environment: probeEnvironment, logger };
+    const probe = used &&
+      { health: { probe: ownProbe, ...used }, environment: probeEnvironment, logger };
     await runTogether([
       async (signal) => void (verdict = await check(probe, signal)),
       async (signal) =>

@@ -9,6 +9,7 @@ import { type CommandEnd, CommandStartError, KILLED_MESSAGE } from "./command_st
 import type { CommandReport, GuardLink } from "./guard/guard_link.ts";
 import type { ActivateOrder, RunOrder } from "./guard/guard_protocol.ts";
 import { type GuardSystem, killWithLimit } from "./guard/guard_system.ts";
+import type { probe } from "./health/probe.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
 import type { KillResult, Workload } from "./workload/workload.ts";
 
@@ -32,6 +33,8 @@ export interface RunningCommand {
   readonly ended: Promise<CommandEnd>;
   /** Sends a signal, such as "SIGHUP", to the command's own process. */
   signal(name: string): void;
+  /** Replaces the plain health check. */
+  readonly probe?: typeof probe;
   /** The grace period for a planned stop. */
   readonly stopTimeoutMs?: number;
   /** Sends the stop signal, and SIGKILL after the grace period or at the deadline; resolves like `ended`. */
@@ -279,7 +282,7 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   async #killAll(cause: "guard-died" | "guard-frozen"): Promise<void> {
-    const { link, logger } = this.#options;
+    const { link, system: { afterStop }, logger } = this.#options;
     logger.error("the guard process failed: killing the command", {
       cause,
       pid: this.#pid,
@@ -287,7 +290,11 @@ export class SupervisedCommand implements RunningCommand {
     });
     link.kill();
     const kill = () => this.#kill();
-    const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, { kill, logger });
+    const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, {
+      kill,
+      afterStop,
+      logger,
+    });
     // A new guard would have the same bug, so another master gets its turn.
     const limit = { limitMs: this.#options.system.limits.killSlackMs };
     invariant(

@@ -5,14 +5,23 @@ import { sleep } from "../base/async/delay.ts";
 import { KeyedQueue } from "../base/async/keyed_queue.ts";
 import { invariant } from "../base/invariant.ts";
 import type { Logger } from "../base/log/logger.ts";
-import type { CommandOptions, Hook, RunContext } from "./command_options.ts";
+import type { CommandOptions, RunContext } from "./command_options.ts";
 import { CommandStartError } from "./command_state.ts";
 import type { GuardLink } from "./guard/guard_link.ts";
 import { GuardPool, type ReadyGuard } from "./guard/guard_pool.ts";
 import { type GuardSystem, HOST, killWithLimit } from "./guard/guard_system.ts";
+import {
+  firstHoldings,
+  type Holdings,
+  type HoldingsEvent,
+  leftoversOf,
+  mayKeep,
+  nextHoldings,
+  type Unfinished,
+} from "./holdings.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
 import { type RunningCommand, SupervisedCommand } from "./running_command.ts";
-import type { Remains, Workload } from "./workload/workload.ts";
+import type { Workload } from "./workload/workload.ts";
 
 export interface SupervisorOptions {
   /** The program and arguments that start a guard process. */
@@ -33,16 +42,10 @@ export interface SupervisorOptions {
   onSessions?: (sessions: readonly SessionCredentials[], hasLease?: boolean) => void;
   /** The workload of a dead daemon whose after-stop hook has not succeeded yet. */
   unfinished?: Unfinished;
-  /** Whether the next command may start with the resources of the last one; see `keepResources()`. */
-  mayKeep?: (options: { isMoveCancelled: boolean; signal: AbortSignal }) => Promise<boolean>;
+  /** Whether the service answers although its command has ended; see `keepResources()`. */
+  isStillServing?: (signal: AbortSignal) => Promise<boolean>;
   /** The processes of this host by default. */
   system?: GuardSystem;
-}
-
-/** A workload whose command has ended, but that may still be active. */
-export interface Unfinished {
-  workload: Workload;
-  reason: string;
 }
 
 /** How the processes of a command are found on this host, and what is wrong with that. */
@@ -65,50 +68,36 @@ export class Supervisor implements AsyncDisposable {
   readonly #cleanups = new KeyedQueue();
   readonly #cwd = Deno.cwd();
   #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
-  #unfinished: Unfinished & Partial<Remains> | undefined;
-  #kept: Unfinished | undefined;
-  #keptReason: string | undefined;
-  #isRefusing = false;
-  /** The workload whose after-stop hook has succeeded at its latest cleanup by this process. */
-  #released: Workload | undefined;
+  #holdings: Holdings;
   #recorded: Workload | undefined;
 
   constructor(options: SupervisorOptions) {
     const { guard, logger, system = HOST } = options;
     this.#options = options;
     this.#system = system;
-    this.#unfinished = options.unfinished;
+    this.#holdings = firstHoldings(options.unfinished);
     this.#guards = new GuardPool({ argv: guard, system, logger });
   }
 
   /** Undefined until a guard is ready. */
   get protection(): Protection | undefined {
     const { hasCgroup } = this.#guards;
-    const isActive = this.#running?.command.isActive;
+    const { run } = this.#holdings;
     return hasCgroup === undefined ? undefined : {
       protection: hasCgroup ? "cgroup" : "subreaper",
       untracked: this.#running?.command.workload.untracked,
-      unfinished: isActive ? undefined : (this.#unfinished ?? this.#kept)?.reason,
-      ...isActive && this.#keptReason !== undefined && { kept: this.#keptReason },
+      unfinished: leftoversOf(this.#holdings)[0]?.reason,
+      ...run.kind === "active" && run.keptReason !== undefined && { kept: run.keptReason },
     };
   }
 
-  /** Whether no command is active, and the after-stop hook of the last one is not known to have succeeded. */
-  get isHookFailing(): boolean {
-    return !this.#running?.command.isActive &&
-      [this.#unfinished, this.#kept].some((last) =>
-        last?.workload.afterStop !== undefined && last.workload !== this.#released
-      );
+  get holdings(): Holdings {
+    return this.#holdings;
   }
 
-  /** Whether a command is running, or has left something behind. */
-  get hasWorkload(): boolean {
-    return (this.#running ?? this.#unfinished ?? this.#kept) !== undefined;
-  }
-
-  /** Whether the last start was refused, because the previous command may be alive. */
-  get isRefusing(): boolean {
-    return this.#isRefusing;
+  /** Changes the holdings. Callers report what only they can see, such as the end of a term. */
+  note(event: HoldingsEvent): void {
+    this.#holdings = nextHoldings(this.#holdings, event);
   }
 
   /**
@@ -130,69 +119,74 @@ export class Supervisor implements AsyncDisposable {
   /**
    * Lets the next command start with what the after-stop hook could not release, if the last cleanup has found no
    * other problem. That hook stays due until a command is active, whose own hook replaces it. Returns whether a
-   * command can start now. A cancelled move accepts any failure of the hook, so that it does not end a service
-   * that worked. It does not lift an earlier refusal.
+   * command can start now.
    */
   async keepResources(
     { isMoveCancelled = false, signal }: { isMoveCancelled?: boolean; signal: AbortSignal },
   ): Promise<boolean> {
-    const last = this.#unfinished;
-    if (last === undefined) return true;
-    if (last.kind !== "hook-failed") return false;
-    isMoveCancelled &&= !this.#isRefusing;
-    const mayKeep = (isMoveCancelled || last.hasHookExited) &&
-      await this.#options.mayKeep?.({ isMoveCancelled, signal });
-    if (!mayKeep || signal.aborted) return false;
-    await this.#cleanups.run("", () => Promise.resolve(this.#keep(last)));
-    return this.#unfinished === undefined;
+    const { isStillServing, logger } = this.#options;
+    const { run } = this.#holdings;
+    if (run.kind !== "unfinished") return true;
+    const verdict = mayKeep(this.#holdings, { isMoveCancelled });
+    if (verdict === "no" || verdict === "unless-healthy" && await isStillServing?.(signal)) {
+      return false;
+    }
+    if (signal.aborted) return false;
+    const { workload, reason } = run.leftover;
+    return await this.#cleanups.run("", () => {
+      const before = this.#holdings;
+      this.note({ kind: "kept", workload });
+      if (this.#holdings !== before) {
+        logger.warn("keeping the resources of the last command", { reason });
+        void this.#onWorkload(undefined);
+      }
+      return Promise.resolve(this.#holdings.run.kind !== "unfinished");
+    });
   }
 
-  #keep(last: Unfinished): void {
-    if (this.#unfinished?.workload !== last.workload) return;
-    const { reason } = this.#kept = last;
-    this.#options.logger.warn("keeping the resources of the last command", { reason });
-    this.#unfinished = undefined;
-    void this.#onWorkload(undefined);
+  async #cleanUpLast({ needsProof = false } = {}): Promise<string | undefined> {
+    await this.untilSettled();
+    const { run } = this.#holdings;
+    if (run.kind !== "unfinished") return undefined;
+    const reason = await this.#repeatCleanup(run.leftover, { needsProof });
+    if (reason === undefined) void this.#onWorkload(undefined);
+    return reason;
   }
 
   async #cleanUpKept(): Promise<string | undefined> {
-    if (this.#kept === undefined || this.#running?.command.isActive) return undefined;
-    const { workload } = this.#kept;
-    const remains = await this.#remainsOf(workload);
-    if (remains === undefined) this.#forgetKept();
-    else this.#kept = { workload, reason: remains.reason };
+    const { run, kept } = this.#holdings;
+    if (kept === undefined || run.kind === "active") return undefined;
+    const reason = await this.#repeatCleanup(kept, { needsProof: true });
+    if (reason === undefined) void this.#onWorkload(this.#recorded);
+    return reason;
+  }
+
+  async #repeatCleanup(
+    { workload }: Unfinished,
+    { needsProof }: { needsProof: boolean },
+  ): Promise<string | undefined> {
+    const result = await cleanUpWorkload(workload, {
+      kill: () => killWithLimit(workload, this.#system),
+      afterStop: this.#system.afterStop,
+      logger: this.#options.logger,
+    });
+    const remains = result.remains?.kind === "untracked" && !needsProof
+      ? undefined
+      : result.remains;
+    this.note({ kind: "cleaned", workload, remains, isCleanupDue: result.hasHookFailed ?? false });
     return remains?.reason;
   }
 
   #forgetKept(): void {
-    if (this.#kept === undefined) return;
-    this.#kept = undefined;
+    if (this.#holdings.kept === undefined) return;
+    this.note({ kind: "taken-over" });
     void this.#onWorkload(this.#recorded);
   }
 
   readonly #onWorkload = (workload: Workload | undefined): void | Promise<void> => {
     this.#recorded = workload;
-    return this.#options.onWorkload?.(workload, this.#kept?.workload);
+    return this.#options.onWorkload?.(workload, this.#holdings.kept?.workload);
   };
-
-  async #remainsOf(workload: Workload): Promise<Remains | undefined> {
-    const kill = () => killWithLimit(workload, this.#system);
-    const { logger } = this.#options;
-    const { remains, hasHookFailed } = await cleanUpWorkload(workload, { kill, logger });
-    this.#released = hasHookFailed ? undefined : workload;
-    return remains;
-  }
-
-  async #cleanUpLast({ needsProof = false } = {}): Promise<string | undefined> {
-    await this.untilSettled();
-    if (this.#unfinished === undefined) return undefined;
-    const { workload } = this.#unfinished;
-    const remains = await this.#remainsOf(workload);
-    const isDone = remains === undefined || remains.kind === "untracked" && !needsProof;
-    this.#unfinished = isDone ? undefined : { workload, ...remains };
-    if (isDone) void this.#onWorkload(undefined);
-    return this.#unfinished?.reason;
-  }
 
   /** Returns when `protection` reflects the end of a command that has ended. */
   async untilSettled(): Promise<void> {
@@ -221,7 +215,7 @@ export class Supervisor implements AsyncDisposable {
     const guard = await this.#guards.acquire(signal);
     const command = await this.#prepare(guard, context, signal);
     invariant(this.#running === undefined, "a daemon runs one command at a time");
-    this.#keptReason = this.#kept?.reason;
+    if (!context.isStandby) this.note({ kind: "activated" });
     this.#running = { command, finished: this.#oversee(command, guard.link) };
     await command.started(signal).catch((error) => {
       // The guard has run after-stop for this attempt, too.
@@ -252,7 +246,7 @@ export class Supervisor implements AsyncDisposable {
       if (terms.afterStop) void command.recordHook(undefined);
       throw error;
     }
-    this.#keptReason = this.#kept?.reason;
+    if (!command.hasEnded) this.note({ kind: "activated" });
     await abortable(command.activate(context, terms), signal);
     // A standby that has exited may never have got its hooks.
     if (!command.hasEnded) this.#forgetKept();
@@ -322,7 +316,8 @@ export class Supervisor implements AsyncDisposable {
   /** What an order takes from its context. */
   #terms({ maxStopGraceMs = Infinity, environment, isStandby }: RunContext) {
     const { stopGraceMs, beforeStart, afterStop, cwd = this.#cwd } = this.#options.command;
-    const call = (hook?: Hook) => hook && !isStandby ? { ...hook, environment, cwd } : undefined;
+    const call = <Hook>(hook?: Hook) =>
+      hook && !isStandby ? { ...hook, environment, cwd } : undefined;
     return {
       environment,
       stopGraceMs: Math.min(stopGraceMs, maxStopGraceMs),
@@ -334,8 +329,8 @@ export class Supervisor implements AsyncDisposable {
   /** Two commands must never run at the same time, even if the first one survives SIGKILL. */
   async #requireNothingLeft(signal: AbortSignal): Promise<void> {
     const reason = await this.#cleanups.run("", () => this.#cleanUpLast());
-    this.#isRefusing = reason !== undefined && !await this.keepResources({ signal });
-    if (!this.#isRefusing) return;
+    if (reason === undefined || await this.keepResources({ signal })) return;
+    this.note({ kind: "start-refused" });
     signal.throwIfAborted();
     throw new CommandStartError(
       `Cannot start the command: the previous one may be alive: ${reason}`,
@@ -353,8 +348,9 @@ export class Supervisor implements AsyncDisposable {
   async #oversee(command: SupervisedCommand, link: GuardLink): Promise<void> {
     await command.run();
     const { isGone } = await command.ended;
+    const unfinished = isGone ? undefined : { workload: command.workload, reason: command.remains };
+    this.note({ kind: "ended", unfinished });
     if (isGone) void this.#onWorkload(undefined);
-    else this.#unfinished = { workload: command.workload, reason: command.remains };
     this.#running = undefined;
     this.#guards.release(link, { isDone: isGone });
   }

@@ -202,7 +202,6 @@ export class Master {
       workers: { open() {}, close() {} },
       command: {
         standBy: () => new AsyncDisposableStack(),
-        untilClean: () => Promise.resolve(),
         prepare() {},
         start: (leadership, options) =>
           this.restarts.start(

@@ -60,7 +60,7 @@ export function requiredFiles(
       ? needs(KEYS.jobmanagerReady, stepsOf(ready.argv), beforeCheck)
       : [],
     // It also runs if before-start has failed.
-    ...afterStop ? needs(KEYS.jobmanagerAfterStop, stepsOf(afterStop.argv)) : [],
+    ...afterStop?.argv ? needs(KEYS.jobmanagerAfterStop, stepsOf(afterStop.argv)) : [],
   ].filter(({ kind, path }) =>
     kind !== "configuration" ||
     !mentions(service, { path: resolve(workingDirectory, path), workingDirectory })

@@ -1,5 +1,5 @@
 import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
-import { type Argv, type Hook, NO_HOOK } from "../../supervisor/command_options.ts";
+import type { Argv, Hook } from "../../supervisor/command_options.ts";
 import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { invalidText } from "../../base/config_error.ts";
@@ -265,7 +265,7 @@ export function resolveJobmanager(
   );
   if (units === undefined) return { ...command, ...PLACEHOLDER };
   const hook = command.afterStop ??
-    { argv: NO_HOOK, timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
+    { timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
   return { ...command, ...unreachable, ...PLACEHOLDER, units, afterStop: { ...hook, units } };
 }
 

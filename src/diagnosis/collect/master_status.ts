@@ -23,7 +23,7 @@ import {
 import { shortText } from "../../base/text/printable.ts";
 import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
 import { DEFECT_CODES } from "../../election/fitness.ts";
-import { UNIT_STATES } from "../../supervisor/units/unit_group.ts";
+import { UNIT_STATES } from "../../supervisor/units/unit_status.ts";
 
 type OwnFields = Pick<
   NodeStatus,

@@ -99,8 +99,8 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
   const addProgram = (key: Key<unknown>, argv: Argv) => {
     needs.push(programNeed(key, argv, { ...place, userName: command?.user }));
   };
-  const addHook = (key: Key<unknown>, hook: Hook | undefined) => {
-    if (hook !== undefined) needs.push(programNeed(key, hook.argv, place));
+  const addHook = (key: Key<unknown>, hook: Partial<Hook> | undefined) => {
+    if (hook?.argv) needs.push(programNeed(key, hook.argv, place));
   };
   addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
   addHook(KEYS.jobmanagerAfterStop, command?.afterStop);

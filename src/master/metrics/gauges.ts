@@ -1,7 +1,7 @@
 import { Gauge, type Registry } from "prom-client";
 import { VERSION } from "../../base/version.ts";
 import { type Finding, withConsequences } from "../../diagnosis/rules/finding.ts";
-import type { UnitStatus } from "../../supervisor/units/unit_group.ts";
+import type { UnitStatus } from "../../supervisor/units/unit_status.ts";
 import { outdatedServers, SAFE_VERSION } from "../../diagnosis/ensemble/versions.ts";
 import type { ServerSnapshot } from "../../diagnosis/snapshot.ts";
 

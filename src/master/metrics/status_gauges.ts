@@ -7,7 +7,7 @@ import {
 } from "../../api/status.ts";
 import type { StateStatus } from "../../state/status.ts";
 import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
-import { UNIT_STATES } from "../../supervisor/units/unit_group.ts";
+import { UNIT_STATES } from "../../supervisor/units/unit_status.ts";
 import type { Reading } from "./gauges.ts";
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];

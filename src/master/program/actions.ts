@@ -1,12 +1,9 @@
 import { delay } from "../../base/async/delay.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { describeError } from "../../base/log/logger.ts";
-import { listed } from "../../base/text/phrases.ts";
 import { commandFailure, commandLog, commandOf } from "../../diagnosis/rules/command.ts";
 import type { ProgramReply, ProgramRequest } from "../../election/program/records.ts";
-import { readProcess } from "../../os/processes.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
-import { findSignalTargets } from "../../supervisor/workload/signal_targets.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 import type { Validation } from "./validation.ts";
 import type { StateService } from "../state/state_service.ts";
@@ -37,25 +34,17 @@ const reload: Action = async (command, { isForced, signal }) => {
     if (!command.isLeading) return NOTHING;
     return { outcome: "refused", message: "the program is not ready; try again when it is" };
   }
-  if (command.units) return await reloadUnits(command, signal);
-  const { reloadSignal: name, ready } = command.settings;
-  const targets = findSignalTargets(state.pid, name);
-  const own = isForced && targets.length === 0 && readProcess(state.pid);
-  if (own) targets.push(own);
-  if (targets.length === 0) {
-    const message = `the program does not handle ${name}. Set masterd.jobmanager.reload-signal, ` +
-      "use `masterd program restart`, or send it anyway with --force";
-    return { outcome: "refused", message };
-  }
   using _ = command.excuseExit();
-  for (const { pid } of targets) Deno.kill(pid, name);
-  const sent = `sent ${name} to ${listed(targets.map(({ name, pid }) => `${name} (PID ${pid})`))}`;
+  const result = await command.program.reload({ pid: state.pid, isForced, signal });
+  if (result.outcome !== "done") return result;
+  const { message: sent } = result;
   const hasSurvived = await keepsRunning(command, state.pid, signal);
   if (hasSurvived && state.kind === "standby") return done(`${sent}, a hot standby`);
-  if (hasSurvived && ready === undefined) return done(`${sent}; it has no health check`);
+  if (hasSurvived && !command.settings.ready) return done(`${sent}; it has no health check`);
   const problem = hasSurvived ? await healthProblem(command, signal) : "it has exited";
   if (problem === undefined) return done(`${sent}; the health check passes`);
-  await restartIfExited(command, signal);
+  // This restart would also stop the units that have survived.
+  if (command.program.isProcess) await restartIfExited(command, signal);
   return { outcome: "failed", message: `${sent}, but ${problem}` };
 };
 
@@ -125,26 +114,6 @@ export async function actOn(
   return { ...await ACTIONS[action](command, { ...request, ...options }), isLeader };
 }
 
-async function reloadUnits(command: LeaderCommand, signal: AbortSignal): Promise<Result> {
-  using _ = command.excuseExit();
-  const names = await command.units!.reload(signal).catch(describeError);
-  signal.throwIfAborted();
-  if (typeof names === "string") return failed(names);
-  if (names.length === 0) {
-    return {
-      outcome: "refused",
-      message: "no unit has ExecReload=; use `masterd program restart`",
-    };
-  }
-  await delay(SETTLE_MS, { signal });
-  const problem = isWorking(command.state.value)
-    ? await healthProblem(command, signal)
-    : "a unit has ended";
-  return problem
-    ? failed(`reloaded ${listed(names)}, but ${problem}`)
-    : done(`reloaded ${listed(names)}`);
-}
-
 /** Protects a program that works. One that is down has nothing to lose, and the action may repair it. */
 function validated(action: Action): Action {
   return async (command, options) => {
@@ -185,7 +154,9 @@ async function untilStarted(
   if (state.kind === "running" && state.isReady) {
     const { pid } = state;
     if (command.settings.ready || await keepsRunning(command, pid, signal)) {
-      return done(command.units ? "the units are running" : `the program is running (PID ${pid})`);
+      return done(
+        command.program.isProcess ? `the program is running (PID ${pid})` : "the units are running",
+      );
     }
     state = command.state.value;
   }
@@ -227,7 +198,7 @@ async function healthProblem(
 ): Promise<string | undefined> {
   const { settings: { health: { failures } }, state: { value: before } } = command;
   for (let attempt = 1;; attempt++) {
-    const error = await command.checkHealth(signal).then(() => undefined, (error) => error);
+    const error = await command.health.check(signal).then(() => undefined, (error) => error);
     signal.throwIfAborted();
     if (error === undefined) return undefined;
     if (attempt < failures) await delay(SETTLE_MS, { signal });

@@ -1,6 +1,6 @@
 import * as v from "valibot";
 import { SessionText } from "../../zookeeper/relay/session_text.ts";
-import type { HookCall, RelayedEnsemble } from "../command_options.ts";
+import type { CleanupCall, HookCall, RelayedEnsemble } from "../command_options.ts";
 import { UNIT_NAME } from "../units/presence.ts";
 import { isWorkloadId } from "../workload/workload.ts";
 import { Amount, Count, Finite } from "../../base/schema.ts";
@@ -34,7 +34,22 @@ const HookFields = v.object({
   cwd: Text,
   units: v.optional(v.array(v.pipe(Text, v.regex(UNIT_NAME)))),
 });
-export const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));
+const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));
+export const Cleanup = Hook as v.GenericSchema<unknown, CleanupCall>;
+
+/** Guards and releases of 0.4.0 reject a cleanup without a program, so units alone are sent and stored with `true`. */
+export function encodeCleanup<T extends { afterStop?: CleanupCall }>(owner: T): T {
+  const { afterStop } = owner;
+  return afterStop && !afterStop.argv
+    ? { ...owner, afterStop: { ...afterStop, argv: ["true"] } }
+    : owner;
+}
+
+export function decodeCleanup<T extends { afterStop?: CleanupCall }>(owner: T): T {
+  if (!owner.afterStop?.units) return owner;
+  const { argv, ...afterStop } = owner.afterStop;
+  return argv?.join() === "true" ? { ...owner, afterStop } : owner;
+}
 
 const ACTIVATION = {
   /** Added to the environment of the guard. */
@@ -42,7 +57,7 @@ const ACTIVATION = {
   deadline: Deadline,
   stopGraceMs: Span,
   beforeStart: v.optional(Hook),
-  afterStop: v.optional(Hook),
+  afterStop: v.optional(Cleanup),
 };
 
 const ORDERS = [
@@ -135,12 +150,13 @@ export class GuardProtocolError extends Error {
 
 /** Encodes a message as one line, including the line break. */
 export function encodeLine(document: GuardOrder | GuardReport): string {
-  return `${JSON.stringify(document)}\n`;
+  return `${JSON.stringify(document.kind === "run" ? encodeCleanup(document) : document)}\n`;
 }
 
 /** Decodes a line from the daemon; throws a GuardProtocolError. */
 export function decodeOrder(line: string): GuardOrder {
-  return decode<GuardOrder>(line, "order", ORDERS);
+  const order = decode<GuardOrder>(line, "order", ORDERS);
+  return order.kind === "run" ? decodeCleanup(order) : order;
 }
 
 /** Decodes a line from a guard; throws a GuardProtocolError. */

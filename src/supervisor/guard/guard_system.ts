@@ -1,5 +1,6 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import type { runAfterStop } from "../workload/hooks.ts";
 import { type KillResult, killWorkload, type Workload } from "../workload/workload.ts";
 
 /** The functions with which the daemon starts and kills processes; tests replace them. */
@@ -9,6 +10,8 @@ export interface GuardSystem {
     workload: Workload,
     options: { signal: AbortSignal; group?: number },
   ): Promise<KillResult>;
+  /** Replaces the units' cleanup and the hook. */
+  afterStop?: typeof runAfterStop;
   now(): number;
   limits: GuardLimits;
 }

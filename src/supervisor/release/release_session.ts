@@ -5,7 +5,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { keepResolved } from "../../net/name_lookup.ts";
 import { cleanUpWorkload } from "../workload/hooks.ts";
-import type { Unfinished } from "../supervisor.ts";
+import type { Unfinished } from "../holdings.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import { killWorkload, type Remains, type Workload } from "../workload/workload.ts";
 import { PREFETCH_INTERVAL_MS, prefetchTickets } from "../../zookeeper/access/options.ts";

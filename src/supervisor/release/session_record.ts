@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { parseConnectString, type SessionCredentials } from "#zookeeper";
 import { formatVirtualIp, parseVirtualIps, type VirtualIp } from "../../net/virtual_ip.ts";
-import { Hook } from "../guard/guard_protocol.ts";
+import { Cleanup, decodeCleanup, encodeCleanup } from "../guard/guard_protocol.ts";
 import { formatSession, parseSession } from "../../zookeeper/relay/session_text.ts";
 import { isWatchdogPath } from "../watchdog/device.ts";
 import { isWorkloadId, type Workload } from "../workload/workload.ts";
@@ -51,7 +51,7 @@ const StoredWorkload = v.object({
   id: v.custom<string>(isWorkloadId),
   cgroup: v.optional(v.string()),
   untracked: v.optional(v.string()),
-  afterStop: v.optional(Hook),
+  afterStop: v.optional(Cleanup),
 });
 
 const StoredPlace = v.object({ namespaces: v.string(), cgroup: v.string() });
@@ -67,7 +67,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     quorum,
     ...first,
     moreSessions,
-    workloads,
+    workloads: workloads.map(encodeCleanup),
     virtualIps,
     watchdog: record.watchdog,
     access: record.access,
@@ -125,7 +125,7 @@ function workloadsOf(value: unknown): Workload[] {
   return value.map((item) => {
     const workload = tryParse(StoredWorkload, item);
     if (workload === undefined) throw new SyntaxError("it has an invalid workload");
-    const { id, cgroup, untracked, afterStop } = workload;
+    const { id, cgroup, untracked, afterStop } = decodeCleanup(workload);
     return { id, cgroup, ...(untracked && { untracked }), ...(afterStop && { afterStop }) };
   });
 }

@@ -8,7 +8,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { delegatedCgroup } from "../../os/cgroup.ts";
 import { ownNamespaces } from "../../os/processes.ts";
-import type { Unfinished } from "../supervisor.ts";
+import type { Unfinished } from "../holdings.ts";
 import type { Workload } from "../workload/workload.ts";
 import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
 

@@ -1,8 +1,9 @@
 import { TimeLimit } from "../../base/async/time_limit.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import { type HookCall, NO_HOOK } from "../command_options.ts";
+import type { Cleanup, HookCall } from "../command_options.ts";
 import { cleanUpUnits, killUnits } from "../units/cleanup.ts";
+import { isMount } from "../units/presence.ts";
 import { runScript, type ScriptOptions } from "./script.ts";
 import {
   afterStopOf,
@@ -55,7 +56,7 @@ export async function runAfterStop(
     reason: new Error("after-stop-timeout has passed"),
   });
   let remains = await cleanUpUnits(units, limit.signal);
-  if (`${argv}` !== `${NO_HOOK}`) {
+  if (argv !== undefined) {
     const hook = { ...afterStop, timeoutMs: Math.max(1, Math.round(deadline - monotonicNow())) };
     const failed = await runAfterStopHook({ ...workload, afterStop: hook }, options);
     // The hook may have ended a container that kept a mount busy.
@@ -69,7 +70,8 @@ async function runAfterStopHook(
   { id, cgroup, afterStop }: Workload,
   { logger, onSpawn, isGuard }: CleanUpOptions,
 ): Promise<Remains | undefined> {
-  if (afterStop === undefined) return undefined;
+  if (afterStop?.argv === undefined) return undefined;
+  const hook = { ...afterStop, argv: afterStop.argv };
   const attempts = afterStopOf({ id });
   // An attempt that continues could later undo the work of the next before-start hook.
   const killAttempts = (isSuspect?: Suspicion) =>
@@ -79,7 +81,7 @@ async function runAfterStopHook(
   await killAttempts(isGuard ? () => false : suspicionOf({ id, cgroup }));
   let hasHookExited = false;
   const onExit = () => hasHookExited = true;
-  const reason = await runHook("after-stop", afterStop, { ...attempts, logger, onSpawn, onExit });
+  const reason = await runHook("after-stop", hook, { ...attempts, logger, onSpawn, onExit });
   if (reason === undefined) return undefined;
   await killAttempts();
   return { kind: "hook-failed", reason, hasHookExited };
@@ -88,8 +90,9 @@ async function runAfterStopHook(
 /** Kills the processes of a workload and runs its hook; never rejects. `left` is undefined if the search failed. */
 export async function cleanUpWorkload(
   workload: Workload,
-  { logger, kill, ...options }: CleanUpOptions & {
+  { logger, kill, afterStop = runAfterStop, ...options }: CleanUpOptions & {
     kill: () => Promise<{ left: number }>;
+    afterStop?: typeof runAfterStop;
   },
 ): Promise<{ left: number | undefined; remains?: Remains; hasHookFailed?: true }> {
   const killAll = () =>
@@ -103,11 +106,26 @@ export async function cleanUpWorkload(
   }
   let left = await killAll();
   // Also if processes survive, because the hook may have the means to stop them.
-  const failed = await runAfterStop(workload, { logger, ...options });
+  const failed = await afterStop(workload, { logger, ...options });
   if (left !== 0 && workload.afterStop) left = await killAll();
   const remains = processesLeft(left) ?? failed;
   if (failed) return { left, remains, hasHookFailed: true };
   if (remains !== undefined || workload.untracked === undefined) return { left, remains };
   const reason = `the guard of the command is dead, and ${workload.untracked}`;
   return { left, remains: { kind: "untracked", reason } };
+}
+
+/** Whether a cleanup has a part that no guard can enforce. */
+export function needsMoreThanKill({ argv, units = [] }: Partial<Cleanup> = {}): boolean {
+  return argv !== undefined || units.some(isMount);
+}
+
+/**
+ * Gives the workload of a dead daemon the hook of the current configuration, in which the operator may have corrected
+ * or removed it. The units to end remain those that were started.
+ */
+export function withCurrentHook(workload: Workload, current: Cleanup | undefined): Workload {
+  const { units, timeoutMs = 0, environment = {} } = workload.afterStop ?? {};
+  if (!units && !current?.argv) return { ...workload, afterStop: undefined };
+  return { ...workload, afterStop: { timeoutMs, ...current, units, environment, cwd: Deno.cwd() } };
 }

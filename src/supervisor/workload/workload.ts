@@ -19,7 +19,7 @@ import {
   readProcess,
   trySignal,
 } from "../../os/processes.ts";
-import type { HookCall } from "../command_options.ts";
+import type { CleanupCall } from "../command_options.ts";
 
 /** All processes that one run of a command started, in any process group or session. */
 export interface Workload {
@@ -30,7 +30,7 @@ export interface Workload {
   /** Why only its guard can tell that all its processes are dead. */
   untracked?: string;
   /** Must succeed before leadership is released. */
-  afterStop?: HookCall;
+  afterStop?: CleanupCall;
 }
 
 export interface KillResult {

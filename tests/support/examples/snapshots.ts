@@ -13,7 +13,7 @@ import { formatHostPort, parseHostPort } from "../../../src/config/values/host_p
 import type { LeaderInformation } from "../../../src/election/leadership.ts";
 import type { LeaderStatus, Role } from "../../../src/api/status.ts";
 import type { StateAccess } from "../../../src/state/status.ts";
-import type { UnitStatus } from "../../../src/supervisor/units/unit_group.ts";
+import type { UnitStatus } from "../../../src/supervisor/units/unit_status.ts";
 
 export const SESSION_ID = "00112233-4455-6677-8899-aabbccddeeff";
 export const PAUSE = { since: "2025-01-02T03:04:05.678Z", by: "root@host", reason: "disk" };

@@ -86,7 +86,6 @@ type Command = NonNullable<Candidate["command"]>;
 function commandWith(start: Command["start"]): Command {
   return {
     start,
-    untilClean: () => Promise.resolve(),
     standBy: () => undefined,
     prepare: () => {},
   };

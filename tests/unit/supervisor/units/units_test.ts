@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { decodeRecord } from "../../../../src/supervisor/release/session_record.ts";
+import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { mountPointOf } from "../../../../src/supervisor/units/presence.ts";
 import { parseUnitProperties } from "../../../../src/supervisor/units/systemctl.ts";
 import { unitCondition } from "../../../../src/supervisor/units/unit_monitor.ts";
@@ -18,7 +18,7 @@ Deno.test("units are the program, and their cleanup counts as after-stop", async
     const { units, afterStop } = (await load(`${KEY}: ${list}\n`)).configuration.jobmanager
       .command!;
     assert.deepEqual(units, ["srv.mount", "db@15-main.service"]);
-    assert.deepEqual(afterStop, { argv: ["true"], timeoutMs: 2000, units });
+    assert.deepEqual(afterStop, { timeoutMs: 2000, units });
   }
 });
 
@@ -50,8 +50,14 @@ Deno.test("the session file of 0.4.0 keeps the units to end", () => {
   // Never change this line.
   const line =
     '{"format":1,"quorum":"a:2181","workloads":[{"id":"a","afterStop":{"argv":["true"],"timeoutMs":2000,"units":["srv.mount","a.service"],"environment":{},"cwd":"/"}}]}\n';
-  assert.deepEqual(
-    decodeRecord(new TextEncoder().encode(line))!.workloads[0]!.afterStop,
-    JSON.parse(line).workloads[0]!.afterStop,
-  );
+  const record = decodeRecord(new TextEncoder().encode(line))!;
+  const units = ["srv.mount", "a.service"];
+  assert.deepEqual(record.workloads[0]!.afterStop, {
+    timeoutMs: 2000,
+    units,
+    environment: {},
+    cwd: "/",
+  });
+  // After a downgrade, that release reads what this one has written.
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(encodeRecord(record))), JSON.parse(line));
 });
