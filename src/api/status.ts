@@ -8,13 +8,13 @@ import type { Route } from "../net/http/server/router.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
 import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
-import type { UnitStatus } from "../supervisor/units/unit_status.ts";
+import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
 /** The answer of a master at `/api/v1/status`. */
-export interface NodeStatus extends UnsavedChanges {
+export interface NodeStatus extends UnsavedChanges, UnitReport {
   node: {
     host: string;
     webuiPort: number;
@@ -39,7 +39,6 @@ export interface NodeStatus extends UnsavedChanges {
   command: CommandStatus | null;
   /** The file name of the command's program; its arguments may contain secrets. */
   program?: string;
-  units?: readonly UnitStatus[];
   /** The addresses that this master holds while it leads. */
   virtualIps?: readonly string[];
   /** Those of `virtualIps` that this leader does not hold; absent if it holds all. */

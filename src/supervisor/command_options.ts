@@ -26,8 +26,19 @@ export interface Hook {
 export interface Cleanup {
   units?: readonly string[];
   argv?: Argv;
+  /** A busy disk is never freed by force. */
+  sparesDiskUsers?: boolean;
   timeoutMs: number;
 }
+
+/** ready-timeout and stop-timeout, where they are configured. Each then limits every single unit. */
+export interface UnitLimits {
+  startMs?: number;
+  stopMs?: number;
+}
+
+/** For a start or stop that neither its unit nor the configuration limits. */
+export const UNLIMITED_UNIT_MS = 1_800_000;
 
 /** A hook with all that another process needs to run it. */
 export interface HookCall extends Hook {

@@ -10,6 +10,7 @@ export class ProgramSwitch {
   readonly #stopListeners: (() => void)[] = [];
   readonly #runs = new LatestValue(0);
   #wanted: Wanted;
+  #fromUnit: string | undefined;
   #interrupt = new AbortController();
 
   constructor(wanted: Wanted = "running") {
@@ -20,13 +21,19 @@ export class ProgramSwitch {
     return this.#wanted === "stopped";
   }
 
+  /** Set if only this unit and those after it are stopped. */
+  get fromUnit(): string | undefined {
+    return this.#fromUnit;
+  }
+
   /** The listener is called when the program is stopped, before any run is interrupted. */
   onStop(listener: () => void): void {
     this.#stopListeners.push(listener);
   }
 
-  set(wanted: "running" | "stopped"): void {
-    if (wanted === this.#wanted) return;
+  set(wanted: "running" | "stopped", fromUnit?: string): void {
+    if (wanted === this.#wanted && fromUnit === this.#fromUnit) return;
+    this.#fromUnit = fromUnit;
     this.#wanted = wanted;
     if (this.isStopped) this.#stopListeners.forEach((listener) => listener());
     this.restart();

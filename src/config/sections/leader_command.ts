@@ -1,5 +1,5 @@
 import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
-import type { Argv, Hook } from "../../supervisor/command_options.ts";
+import type { Argv, Hook, UnitLimits } from "../../supervisor/command_options.ts";
 import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { invalidText } from "../../base/config_error.ts";
@@ -8,7 +8,7 @@ import type { SettingResolver } from "../setting_resolver.ts";
 import { ARGV } from "../values/argv.ts";
 import { parseDelay, parseDuration, parsePositiveDuration } from "../values/duration.ts";
 import { parsePort } from "../values/host_port.ts";
-import { integerIn, oneOf, parsePath } from "../values/plain_values.ts";
+import { integerIn, oneOf, parseBoolean, parsePath } from "../values/plain_values.ts";
 import { parseProbeTarget } from "../values/probe_target.ts";
 import { parseUnitNames } from "../values/unit_names.ts";
 import {
@@ -32,8 +32,13 @@ export const KEYS = {
   }),
   jobmanagerUnits: defineKey("masterd.jobmanager.units", parseUnitNames, {
     description:
-      "The systemd services and mounts that run only on the leader, instead of a command. They start in this order, and stop in reverse.",
+      "The systemd services, mounts, sockets and timers that run only on the leader, instead of a command. They start in this order, and stop in reverse.",
     show: (units) => units.join(" "),
+  }),
+  jobmanagerForceUnmount: defineKey("masterd.jobmanager.force-unmount", parseBoolean, {
+    default: "true",
+    description:
+      "Whether a leader that cannot stay frees the block device of a listed mount by force: it kills the processes that use it, and removes its other mounts.",
   }),
   jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {
     description:
@@ -174,6 +179,7 @@ export interface JobmanagerCommand extends CommandConfiguration {
   /** Only units or hooks are configured. They run around a process that does nothing, so that a guard enforces `after-stop`. */
   readonly isPlaceholder?: true;
   readonly units?: readonly string[];
+  readonly unitLimits?: UnitLimits;
   /** That of the daemon by default. */
   readonly user?: string;
   /** With `hot`, it is started in advance and activated by the leader. */
@@ -235,7 +241,9 @@ export function resolveJobmanager(
     stopGraceMs,
     stopTimeoutMs: resolver.getOr(
       KEYS.jobmanagerStopTimeout,
-      resolver.isSet(KEYS.jobmanagerStopGrace) ? stopGraceMs : STOP_TIMEOUT_MS,
+      resolver.isSet(KEYS.jobmanagerStopGrace) && !resolver.isSet(KEYS.jobmanagerUnits)
+        ? stopGraceMs
+        : STOP_TIMEOUT_MS,
     ),
     stopSignal: resolver.get(KEYS.jobmanagerStopSignal),
     reloadSignal: resolver.get(KEYS.jobmanagerReloadSignal),
@@ -257,6 +265,7 @@ export function resolveJobmanager(
   };
   const unreachable = resolveUnreachableStop(resolver, command);
   const units = resolveUnits(resolver, command.standby);
+  const sparesDiskUsers = !resolver.get(KEYS.jobmanagerForceUnmount);
   if (argv !== undefined) return { argv, ...command, ...unreachable };
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
@@ -266,7 +275,12 @@ export function resolveJobmanager(
   if (units === undefined) return { ...command, ...PLACEHOLDER };
   const hook = command.afterStop ??
     { timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
-  return { ...command, ...unreachable, ...PLACEHOLDER, units, afterStop: { ...hook, units } };
+  const afterStop = { ...hook, units, ...sparesDiskUsers && { sparesDiskUsers } };
+  const unitLimits = {
+    startMs: resolver.isSet(KEYS.jobmanagerReadyTimeout) ? command.readyTimeoutMs : undefined,
+    stopMs: resolver.isSet(KEYS.jobmanagerStopTimeout) ? command.stopTimeoutMs : undefined,
+  };
+  return { ...command, ...unreachable, ...PLACEHOLDER, units, unitLimits, afterStop };
 }
 
 function resolveUnits(resolver: SettingResolver, standby: "cold" | "hot"): string[] | undefined {

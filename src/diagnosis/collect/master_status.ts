@@ -23,13 +23,13 @@ import {
 import { shortText } from "../../base/text/printable.ts";
 import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
 import { DEFECT_CODES } from "../../election/fitness.ts";
-import { UNIT_STATES } from "../../supervisor/units/unit_status.ts";
+import { UNIT_PROBLEMS, UNIT_STATES, type UnitReport } from "../../supervisor/units/unit_status.ts";
 
 type OwnFields = Pick<
   NodeStatus,
   | "leader"
   | "state"
-  | "units"
+  | keyof UnitReport
   | "virtualIps"
   | "missingVirtualIps"
   | "virtualIpConflicts"
@@ -184,6 +184,8 @@ const HostProblem = v.object({
   condition: v.picklist(HOST_CONDITIONS),
   detail: Printable,
 });
+const HeldDisk = v.object({ unit: Printable, device: Printable });
+const UnitProblem = v.object({ kind: v.picklist(UNIT_PROBLEMS), unit: Printable, detail: Problem });
 const Status = v.object({
   node: Node,
   clusterId: Printable,
@@ -196,6 +198,14 @@ const Status = v.object({
   program: orAbsent(Printable),
   units: orAbsent(
     validItems(v.object({ name: Printable, state: v.picklist(UNIT_STATES) }), MAX_DETAILS),
+  ),
+  unitStep: orAbsent(
+    v.object({ unit: Printable, kind: v.picklist(["starting", "stopping"]), forMs: Amount }),
+  ),
+  unitProblems: orAbsent(validItems(UnitProblem, MAX_DETAILS)),
+  heldDisks: orAbsent(validItems(HeldDisk, MAX_DETAILS)),
+  awaitedDisks: orAbsent(
+    validItems(v.object({ ...HeldDisk.entries, master: Printable }), MAX_DETAILS),
   ),
   virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),

@@ -8,7 +8,41 @@ export interface UnitStatus {
   state: typeof UNIT_STATES[number];
 }
 
+/** The start or stop for which this master is waiting. The unit can also be one that depends on a listed one. */
+export interface UnitStep {
+  unit: string;
+  kind: "starting" | "stopping";
+  forMs: number;
+}
+
+/**
+ * - `unsafe`: setup would refuse it now.
+ * - `unprotected`: it depends on a listed unit, and has no drop-in file.
+ * - `outdated`: its drop-in file differs from what setup would write now.
+ * - `escaped`: its main process is outside its cgroup.
+ * - `stray`: it depends on a listed unit, and is active although this master does not run the units.
+ */
+export const UNIT_PROBLEMS = ["unsafe", "unprotected", "outdated", "escaped", "stray"] as const;
+
+export interface UnitProblem {
+  kind: typeof UNIT_PROBLEMS[number];
+  unit: string;
+  /** Continues a sentence that begins with the unit. For `unsafe`, it ends with the remedy. */
+  detail: string;
+}
+
+/** The file system of a listed mount, which the kernel of a host has at this moment. */
+export interface HeldDisk {
+  unit: string;
+  device: string;
+}
+
 /** All fields are absent if the program is a command. */
 export interface UnitReport {
   units?: readonly UnitStatus[];
+  unitStep?: UnitStep;
+  unitProblems?: readonly UnitProblem[];
+  heldDisks?: readonly HeldDisk[];
+  /** This elected master starts nothing while these other masters have a disk. */
+  awaitedDisks?: readonly (HeldDisk & { master: string })[];
 }
