@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Becomes the systemd of a root file system: `boot.sh ROOT [TARGET]`. Call it only in new namespaces.
+# The files in ROOT/devices appear in its /dev.
 set -euo pipefail
 
 (($$ == 1))
@@ -12,6 +13,7 @@ mount -t sysfs -o ro sysfs sys
 mount -t cgroup2 none sys/fs/cgroup
 mount -t tmpfs -o mode=755 none dev
 cp -a /dev/{null,zero,random,urandom,full,tty} dev
+[[ ! -d devices ]] || cp -a devices/* dev
 mkdir -p dev/pts old
 mount -t devpts -o newinstance,ptmxmode=666 none dev/pts
 ln -s pts/ptmx dev/ptmx

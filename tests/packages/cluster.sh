@@ -11,19 +11,27 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-tools/apt.sh bindfs=bindfs curl=curl ip=iproute2 ssh=openssh-client /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
+tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client /sbin/mkfs.ext4=e2fsprogs
+
+needs_packages() { # PART...
+  local part
+  for part; do [[ "${part}" == @(flink_hosts|hardened_hosts|tutorial|unit_cases) ]] || return 0; done
+  return 1
+}
 
 main() {
   local part script
-  (($# > 0)) || set -- tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
-  if [[ -z "${PACKAGES:-}" && "$*" != @(flink_hosts|hardened_hosts) ]]; then
+  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  [[ "$*" == @(tutorial|unit_cases) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
+  if [[ -z "${PACKAGES:-}" ]] && needs_packages "$@"; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(single_binary|hardened_hosts|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(tutorial|unit_cases|single_binary|hardened_hosts|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
   [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
+  [[ " $* " != *" unit_cases "* ]] || tests/packages/image.sh e2fsprogs
   [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the root file system of the hosts in hosts.sh, unless it exists. Call it in the directory of the project.
-#   image.sh [PACKAGE|--debian-13]
-# With a Debian package, it also builds a layer that adds this package, for the few tests that need it.
+#   image.sh [PACKAGE...|--debian-13]
+# For each Debian package, it also builds a layer that adds this package, for the few tests that need it.
 # With --debian-13, it builds that of hardened_hosts.sh instead.
 set -euo pipefail
 
@@ -11,7 +11,8 @@ build_image() { # DIRECTORY SUITE PACKAGES
   [[ ! -e "$1" ]] || return 0
   tools/apt.sh mmdebstrap=mmdebstrap
   rm -rf --one-file-system "$1.new"
-  mmdebstrap --variant=apt "$2" "$1.new" \
+  # It mounts /dev and /proc in the image. They must not stay there if it is killed.
+  unshare --mount mmdebstrap --variant=apt "$2" "$1.new" \
     "--include=systemd-sysv,dbus-user-session,procps,curl,iproute2,sudo,openssh-server,nginx,$3"
   mv "$1.new" "$1"
 }
@@ -34,9 +35,13 @@ build_layer() { # PACKAGE
   rm -rf "${work}"
 }
 
+# A second build would delete the files of the first.
+mkdir -p .cache
+exec 9>"${IMAGE}.lock"
+flock 9
 if [[ "${1:-}" == --debian-13 ]]; then
   build_image "${PWD}/.cache/hardened-host" trixie default-jre-headless,tcsh,rust-coreutils
   exit
 fi
 build_image "${IMAGE}" bookworm perl,haproxy,zookeeper
-[[ -z "${1:-}" || -e "${IMAGE}-$1" ]] || build_layer "$1"
+for package; do [[ -e "${IMAGE}-${package}" ]] || build_layer "${package}"; done

@@ -152,16 +152,14 @@ campaign_stages() {
 }
 
 operation_stages() {
-  local tutorial=tests/cluster/tutorial_test.ts cluster=()
+  local cluster=()
   local directories=(tests/flink tests/recipes tests/integration/cli tests/browser tests/shell)
   stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
-    mapfile -t cluster < <(find tests/cluster -name '*_test.ts' -not -path "${tutorial}" | sort)
+    mapfile -t cluster < <(find tests/cluster -name '*_test.ts' | sort)
     export MASTERD_TEST_BINARY="${quick}/binary/masterd"
     stage "single binary" env TEST_BINARY="${MASTERD_TEST_BINARY}" "${tools}/build/binary.sh"
-    # Alone, because other tests would stall its hosts for longer than the default failover time tolerates.
-    deno_tests "tutorial" "${tutorial}"
   else
     stage "cluster tests" sh -c 'echo "Not run, because this machine does not allow network namespaces"; false'
   fi

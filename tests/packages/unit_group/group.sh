@@ -38,7 +38,7 @@ install_group() { # PACKAGES OPTION...
 start_watchers() {
   tests/packages/unit_group/client.pl "http://${ADDRESS}/" >"${ROWS}" &
   watchers+=($!)
-  tests/packages/unit_group/observer.pl "${cgroups}" >"${hosts_dir}/active" &
+  tests/packages/observer.pl "${cgroups}" --mount /srv/db nginx shop system-postgresql.slice/postgresql@15-main >"${hosts_dir}/active" &
   watchers+=($!)
 }
 

@@ -1,0 +1,147 @@
+#!/usr/bin/env bash
+# A part of cluster.sh: runs the commands of the tutorial and the README, as these pages have them, with the single binary.
+# FORMS selects some of the last functions. On a busy machine, FAILOVER_MS adds a failover time to `init`.
+set -Eeuo pipefail
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
+# shellcheck source=tests/packages/hosts.sh
+source tests/packages/hosts.sh
+trap 'show_failure "${BASH_LINENO[*]} ${LINENO}: ${BASH_COMMAND}"' ERR
+trap 'kill "${observer}" || true; remove_hosts' EXIT
+
+readonly REQUEST='curl -sS --max-time 3 http://10.77.0.100/' OUTPUT="${hosts_dir}/output"
+blocks=() block='' observer=''
+
+show_failure() { # PLACE
+  tail -n 10 "${hosts_dir}"/*/root/opt/masterd/log/*session*.log "${OUTPUT}" || true
+  printf '%s\n' "The last commands of the page:" "${block}" "FAILED: line $1"
+}
+
+open_page() { mapfile -d '' blocks < <(perl -0ne 'print "$1\0" while /^```sh\n(.*?)\n```/gms' "$1"); }
+
+# Takes the next block of commands. The test waits for conditions instead of sleeping.
+next() { # EXPECTED_TEXT
+  block="$(sed "/^sleep /d; s/masterd init/&${FAILOVER_MS:+ --failover-time ${FAILOVER_MS}ms}/" <<<"${blocks[0]}")"
+  blocks=("${blocks[@]:1}")
+  [[ "${block}" == *"$1"* ]]
+}
+
+# Without `return`, the report of a failure would go into the file, too.
+run() { on 1 "set -e; cd /opt/masterd; $1" &>"${OUTPUT}" || return; }
+prints() { run "$2" && grep -Pzq "(?ms)$1" "${OUTPUT}"; } # PATTERN COMMANDS
+soon_prints() { wait_for 120 prints "$@"; }
+is_healthy() { run './masterd status --wait 240'; }
+has_nginx() { nsenter "--net=/run/netns/host$1" ss -Hltn sport 80 | grep -q .; }
+
+install_packages() {
+  local n
+  next apt-get
+  # The image has the packages, but their installation also starts nginx.
+  for n in 1 2 3; do on "${n}" "set -e; systemctl enable --now nginx; ${block}" &>"${OUTPUT}" || return; done
+}
+
+# This machine is the one with the clone, where the binary has been built.
+copy_binary() {
+  local clone="${hosts_dir}/clone"
+  next 'make build'
+  install -D "${MASTERD_BIN:-dist/masterd}" "${clone}/dist/masterd"
+  printf '%s\n' "IdentityFile ${hosts_dir}/key" "UserKnownHostsFile ${hosts_dir}/known" 'BatchMode yes' \
+    'Host host1' 'HostName 10.77.0.1' >"${clone}/ssh_config"
+  env -C "${clone}" bash -ec "$(sed -E '/^make build/d; s/^(ssh|scp) /&-F ssh_config /' <<<"${block}")"
+  # Otherwise, the syncs of ZooKeeper would wait for what builds and copies have written.
+  sync --file-system "${hosts_dir}"
+}
+
+start_and_move() {
+  next install-units
+  run "${block}"
+  is_healthy
+  next status
+  prints '^(host\d):8081 +leader .*^\1$' "${block}"
+  next 'switchover --to host2'
+  run "$(head -n 1 <<<"${block}")"
+  wait_for 10 prints '^host2$' "${block#*$'\n'}"
+}
+
+crash() {
+  local pid
+  next 'kill -9 PID'
+  is_healthy
+  pid="$(grep -Po '^host2:8081 +leader .* running +\K\d+' "${OUTPUT}")"
+  run "$(sed -n "1s/PID/${pid}/p" <<<"${block}")"
+  soon_prints '^host[13]$' "${block#*$'\n'}"
+  if has_nginx 2; then false; fi
+  is_healthy
+}
+
+lose_host() { # FAULT REPAIR
+  next 'switchover --to host3'
+  run "${block}"
+  "$1" 3
+  next history
+  soon_prints '^host[12]$.* expired\b.* crashed\b' "${block}"
+  "$2" 3
+  next 'status --wait'
+  prints '^host3:8081 +standby' "${block}"
+  ((${#blocks[@]} == 0))
+}
+
+disconnect() { ip link set "port$1" nomaster; }
+reconnect() { ! has_nginx "$1" && ip link set "port$1" master switch; }
+
+uninstall() {
+  local n
+  run './masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units'
+  for n in 1 2 3; do on "${n}" rm -r /opt/masterd; done
+}
+
+with_unit() {
+  open_page docs/tutorial.md
+  next apt-get
+  copy_binary
+  next '--unit nginx'
+  run "${block}"
+  next --command
+  start_and_move
+  # As the script of a package would. It must neither fail nor start a second copy.
+  run 'systemctl restart nginx'
+  if has_nginx 1; then false; fi
+  crash
+  lose_host disconnect reconnect
+}
+
+with_command() {
+  open_page docs/tutorial.md
+  next apt-get
+  copy_binary
+  next '--unit nginx'
+  next --command
+  run "${block}"
+  start_and_move
+  crash
+  lose_host power_off boot
+}
+
+readme() {
+  local leader
+  open_page README.md
+  copy_binary
+  next '--unit nginx'
+  run "${block}"
+  leader="$(grep -Po '^switched over from .* to \Khost\d' "${OUTPUT}")"
+  wait_for 10 prints "^${leader}$" "${REQUEST}"
+}
+
+create_network
+boot 1 2 3
+open_page docs/tutorial.md
+install_packages
+tests/packages/observer.pl "${cgroups}" nginx >"${hosts_dir}/active" &
+observer=$!
+for form in ${FORMS:-with_unit with_command readme}; do
+  if on 1 test -e /opt/masterd; then uninstall; fi
+  "${form}"
+  kill -0 "${observer}"
+  if grep ' ' "${hosts_dir}/active"; then echo "These hosts ran nginx together" && false; fi
+  echo "ok: ${form}, after ${SECONDS} s"
+done

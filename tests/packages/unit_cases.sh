@@ -1,0 +1,47 @@
+#!/usr/bin/env bash
+# A part of cluster.sh: units and a disk in difficult situations. CASES selects files of unit_cases/cases, such as `moves`,
+# or their functions `case_NAME` by NAME. No case may leave two hosts with a part of the group at any moment.
+# Raise FAILOVER_MS on a busy machine.
+set -Eeuo pipefail
+# shellcheck source=tests/support/probes.sh
+source tests/support/probes.sh
+# shellcheck source=tests/packages/hosts.sh
+source tests/packages/hosts.sh
+# shellcheck source=tests/packages/unit_cases/machines.sh
+source tests/packages/unit_cases/machines.sh
+# shellcheck source=tests/packages/unit_cases/operator.sh
+source tests/packages/unit_cases/operator.sh
+trap 'show_failure "${BASH_SOURCE[0]##*/}:${LINENO} (${FUNCNAME[*]:-} ${BASH_LINENO[*]}): ${BASH_COMMAND}"' ERR
+trap remove_machines EXIT
+
+readonly DIRECTORY=tests/packages/unit_cases/cases
+
+show_failure() { # PLACE
+  tail -n 20 "${hosts_dir}"/[12]/root/opt/masterd/log/*session*.log "${OUTPUT}" || true
+  echo "FAILED: $1"
+} >&2
+
+selected_cases() {
+  local name
+  for name in ${CASES:-$(basename -s .sh "${DIRECTORY}"/*.sh)}; do
+    if [[ -e "${DIRECTORY}/${name}.sh" ]]; then grep -Po '^case_\K\w+' "${DIRECTORY}/${name}.sh"; else echo "${name}"; fi
+  done
+}
+
+main() {
+  local file name
+  # shellcheck source=/dev/null
+  for file in "${DIRECTORY}"/*.sh; do source "${file}"; done
+  for name in $(selected_cases); do
+    declare -F "case_${name}" >/dev/null || { echo "There is no case ${name}" >&2 && exit 64; }
+  done
+  create_machines
+  for name in $(selected_cases); do
+    "case_${name}"
+    is_healthy
+    was_never_doubled
+    echo "ok: ${name}, after ${SECONDS} s"
+  done
+}
+
+main

@@ -1,0 +1,50 @@
+# shellcheck shell=bash disable=SC2154,SC2034
+# What the cases do with a cluster, and ask of it. Commands run on host2, because the faults hit host1.
+
+readonly ADDRESS=10.77.0.100 MASTER="'masterd-*-jobmanager-*'" OUTPUT="${hosts_dir}/output" SETUP="${hosts_dir}/setup"
+installed=''
+
+# Without `return`, the report of a failure would go into the file, too.
+run() { on 2 "set -e; cd /opt/masterd; $*" &>"${OUTPUT}" || return; }
+on_both() { on 1 "$@" && on 2 "$@"; }
+# Unlike `!`, this ends the script.
+not() { ! "$@"; }
+said() { grep -Pzq "(?m)$1" "${OUTPUT}"; }
+says() { run "${@:2}" || true; said "$1"; } # PATTERN COMMAND...
+is_healthy() { run ./masterd status --wait 240; }
+is_served_by() { [[ "$(curl -fs --noproxy '*' -m 2 "http://${ADDRESS}:${2:-7000}/")" == "host$1" ]]; } # N [PORT]
+moves_to() { wait_for 75 is_served_by "$@" && wait_for 10 is_only_active "$1"; }
+crash_master() { on "$1" systemctl kill --kill-who main --signal KILL "${MASTER}"; }
+
+# Each case begins with this. It keeps the cluster of the previous case if the options are the same, and lets host1 lead.
+cluster() { # OPTION_OF_INIT...
+  on_both 'rm -f /test/*'
+  if [[ "${installed}" != "$*" ]]; then
+    uninstall
+    on 2 install -D /dev/stdin /opt/masterd/masterd <"${MASTERD_BIN:-dist/masterd}"
+    set_up "$@"
+  fi
+  run ./masterd switchover --to host1:8081
+  is_healthy
+  wait_for 10 is_only_active 1
+  on_both 'rm -f /test/*'
+}
+
+set_up() { # OPTION_OF_INIT...
+  run "./masterd init host1 host2 --witness host3 --no-watchdog --virtual-ip ${ADDRESS}/24 \
+    --failover-time ${FAILOVER_MS:-15000}ms --property=masterd.jobmanager.{after-stop-timeout=5s,stable-after=2s} ${*@Q}
+    ./masterd install-units"
+  cp "${OUTPUT}" "${SETUP}"
+  installed="$*"
+  is_healthy
+}
+
+uninstall() {
+  local n
+  [[ -n "${installed}" ]] || return 0
+  run './masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units'
+  for n in 1 2 3; do on "${n}" 'rm -r /opt/masterd; systemctl reset-failed'; done
+  installed=''
+}
+
+plain_group() { cluster --unit={srv-data.mount,db,app} --ready http://localhost:7000/; }
