@@ -4,7 +4,7 @@ import { AnySignal } from "../../src/base/async/any_signal.ts";
 import { WDIOC } from "../../src/supervisor/watchdog/device.ts";
 import { Watchdog, type WatchdogOptions } from "../../src/supervisor/watchdog/watchdog.ts";
 import { FakeLeadership, FakeServices } from "../support/fakes/services.ts";
-import { FakeWatchdog } from "../support/fakes/watchdog.ts";
+import { FakeIpmiWatchdog, FakeWatchdog } from "../support/fakes/watchdog.ts";
 import { recordedLog } from "../support/recorded_log.ts";
 import { World } from "./world.ts";
 
@@ -14,7 +14,7 @@ const LEASE_MS = 19_000;
 /** A master with a watchdog, in virtual time. */
 class Host implements Disposable {
   readonly world = new World(1);
-  readonly device = new FakeWatchdog();
+  readonly device: FakeWatchdog;
   readonly leadership = new FakeLeadership(new FakeServices(), 1n);
   readonly stop = new AbortController();
   hookFailure: string | undefined;
@@ -23,11 +23,15 @@ class Host implements Disposable {
   isConnected = true;
   releasedAt = Infinity;
 
+  constructor(device = new FakeWatchdog()) {
+    this.device = device;
+  }
+
   async open(options: Partial<WatchdogOptions> = {}): Promise<Watchdog> {
     setInterval(() => this.isConnected && this.leadership.renew(this.world.now + LEASE_MS), 150);
     this.leadership.renew(this.world.now + TIMEOUT_MS);
     const watchdog = await Watchdog.open({
-      path: "/dev/watchdog99",
+      path: "/dev/watchdog",
       timeoutMs: TIMEOUT_MS,
       needs: { stopGraceMs: 250, afterStopMs: 2000 },
       reservableMs: () => 15_000,
@@ -72,9 +76,14 @@ const ENDS: Record<string, (host: Host) => void> = {
   "a failed feed": (host) => host.device.failingRequest = WDIOC.KEEPALIVE,
 };
 
-for (const [name, end] of Object.entries(ENDS)) {
+const CASES = Object.entries(ENDS).flatMap(([name, end]) => [
+  { name, end, Device: FakeWatchdog },
+  { name: `ipmi_watchdog: ${name}`, end, Device: FakeIpmiWatchdog },
+]);
+
+for (const { name, end, Device } of CASES) {
   Deno.test(`${name} with a successful cleanup resets nothing`, async () => {
-    using host = new Host();
+    using host = new Host(new Device());
     await host.lead();
     end(host);
     await host.world.run(LEASE_MS);
@@ -82,13 +91,15 @@ for (const [name, end] of Object.entries(ENDS)) {
   });
 
   Deno.test(`${name} with a failing hook resets the host before leadership ends`, async () => {
-    using host = new Host();
+    using host = new Host(new Device());
     const watchdog = await host.lead();
     const deadline = host.leadership.deadline();
     host.hookFailure = "the mount is busy";
     end(host);
     await host.world.run(60_000);
     assert.ok(host.device.resetsAt <= deadline && deadline <= host.releasedAt);
+    host.hookFailure = undefined;
+    await host.world.run(60_000);
     assert.ok(watchdog.problem, "a host that has survived its reset does not lead");
   });
 }
@@ -163,4 +174,48 @@ Deno.test("the device is not armed before after-stop has succeeded, nor without 
   await host.world.run(20_000);
   await assert.rejects(watchdog.arm(host.leadership, host.stop.signal), /disk full/);
   assert.ok(!host.device.isArmed);
+});
+
+Deno.test("ipmi_watchdog is refused if it cannot be disarmed, resets nothing, or is not that device", async () => {
+  const cases: [Partial<FakeIpmiWatchdog>, RegExp, string?][] = [
+    [{ nowayout: true }, /nowayout/],
+    [{ action: "none" }, /action=none/],
+    [{ identity: "another driver" }, /disarmed by a crash/],
+    [{}, /is missing/, "/dev/watchdog0"],
+  ];
+  for (const [fault, reason, path = "/dev/watchdog"] of cases) {
+    using host = new Host(Object.assign(new FakeIpmiWatchdog(), fault));
+    const watchdog = await host.open({ path });
+    await host.world.run(60_000);
+    assert.match(watchdog.problem!.reason, reason);
+    assert.ok(!host.device.isOpen && !host.device.isArmed);
+  }
+});
+
+Deno.test("a master does not disarm ipmi_watchdog when another master dies with it", async () => {
+  using host = new Host(new FakeIpmiWatchdog());
+  host.device.open();
+  const watchdog = await host.open();
+  host.device.close();
+  await host.world.run(60_000);
+  assert.ok(host.device.hasReset);
+  assert.match(watchdog.problem!.advice, /restart the master/);
+});
+
+Deno.test("nothing starts if the controller of ipmi_watchdog does not answer", async () => {
+  using host = new Host(new FakeIpmiWatchdog());
+  const watchdog = await host.open();
+  host.device.failingRequest = WDIOC.KEEPALIVE;
+  host.leadership.renew(LEASE_MS);
+  await assert.rejects(watchdog.arm(host.leadership, host.stop.signal), /has failed/);
+  await host.world.run(60_000);
+  assert.ok(!host.device.hasReset);
+});
+
+Deno.test("ipmi_watchdog gets the magic close only while it is disarmed", async () => {
+  for (const [role, written] of [["open", "V"], ["lead", ""]] as const) {
+    using host = new Host(new FakeIpmiWatchdog());
+    (await host[role]())[Symbol.dispose]();
+    assert.equal(host.device.written, written);
+  }
 });

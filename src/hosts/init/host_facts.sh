@@ -69,6 +69,10 @@ if [[ -c ${watchdog[0]:-} ]]; then
   for name in identity state nowayout min_timeout max_timeout; do
     fact watchdog "$name" "$(cat "${watchdog[1]}/$name" 2>/dev/null)"
   done
+  if [[ -d ${watchdog[2]} ]]; then
+    fact watchdog ipmiNowayout "$(<"${watchdog[2]}/nowayout")"
+    fact watchdog ipmiAction "$(<"${watchdog[2]}/action")"
+  fi
 fi
 [[ -d /run/systemd/system ]] && fact systemd yes
 [[ -e $home/bin/config.sh ]] && fact installed yes

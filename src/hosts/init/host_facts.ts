@@ -10,7 +10,7 @@ import factsScript from "./host_facts.sh" with { type: "text" };
 import neighborScript from "./neighbor_facts.sh" with { type: "text" };
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import type { Resolved } from "../../config/setting_resolver.ts";
-import { sysfsDirectoryOf } from "../../supervisor/watchdog/device.ts";
+import { ipmiDirectoryOf, sysfsDirectoryOf } from "../../supervisor/watchdog/device.ts";
 import type { WatchdogSettings } from "../../supervisor/watchdog/timing.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
 
@@ -84,7 +84,9 @@ export async function readHostFacts(
     programs,
     files,
     "data_dirs": dataDirs,
-    watchdog: watchdog ? [watchdog.path, sysfsDirectoryOf(watchdog.path)] : [],
+    watchdog: watchdog
+      ? [watchdog.path, sysfsDirectoryOf(watchdog.path), ipmiDirectoryOf(watchdog.path) ?? ""]
+      : [],
     "virtual_ips": virtualIps.map(({ address, device = "" }) => `${address} ${device}`),
   })
     .map(([name, words]) => `${name}=(${words.map(quoted).join(" ")})`);

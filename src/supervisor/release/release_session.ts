@@ -112,8 +112,10 @@ export async function takeOverSessionFile(
   }
   // Likewise the record of the watchdog. The next attempt can still clean up and disarm it.
   if (["hook-failed", "untracked", "address-left"].includes(outcome.kind)) {
-    const { watchdog } = await peekRecord(path) ?? {};
-    if (watchdog !== undefined && isArmed(watchdog, options.watchdogSystem)) {
+    const { watchdog, lock } = await peekRecord(path) ?? {};
+    if (
+      watchdog !== undefined && !isOfAnotherBoot(lock) && isArmed(watchdog, options.watchdogSystem)
+    ) {
       throw new StartError(
         `Cannot take over the session file ${path}: ` +
           `the cleanup after a dead daemon has failed, so ${watchdog} will reset this host`,
@@ -238,9 +240,12 @@ async function releaseLocked(
 
 /** A host cannot tell its reboot from the boot of a copy of its disk, whose original may still lead. */
 function mayBeCopy({ lock }: SessionRecord, { ino }: Deno.FileInfo): boolean {
-  if (lock === undefined) return false;
-  const [recorded, current] = [lock.bootId, bootId()];
-  return lock.inode !== ino || (recorded ?? current) !== (current ?? recorded);
+  return lock !== undefined && (lock.inode !== ino || isOfAnotherBoot(lock));
+}
+
+function isOfAnotherBoot(lock: SessionRecord["lock"]): boolean {
+  const [recorded, current] = [lock?.bootId, bootId()];
+  return (recorded ?? current) !== (current ?? recorded);
 }
 
 async function cleanUpAndClose(

@@ -16,7 +16,13 @@ import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { reserveMs, type StopNeeds } from "../lease_reserve.ts";
 import type { Lease } from "../virtual_ip/guarded_addresses.ts";
-import { DEVICE_FAULTS, WatchdogDevice, WatchdogError, type WatchdogSystem } from "./device.ts";
+import {
+  DEVICE_FAULTS,
+  isIpmi,
+  WatchdogDevice,
+  WatchdogError,
+  type WatchdogSystem,
+} from "./device.ts";
 import { ShortenedLease } from "./shortened_lease.ts";
 import {
   FEED_INTERVAL_MS,
@@ -61,6 +67,8 @@ export class Watchdog implements Disposable {
   #device: WatchdogDevice | undefined;
   /** What the device has accepted. */
   #timeoutMs = 0;
+  /** The device may be armed without showing it, so another claim could prevent a reset that is due. */
+  #isAbandoned = false;
 
   private constructor(options: WatchdogOptions) {
     this.#options = options;
@@ -115,6 +123,7 @@ export class Watchdog implements Disposable {
 
   /** The hook runs second: if another master of this host has the device, it would undo that master's work. */
   async #check(): Promise<void> {
+    if (this.#isAbandoned) return;
     const { path, timeoutMs, system, testHook } = this.#options;
     const isClaimed = this.#attempt(() => {
       this.#device ??= WatchdogDevice.claim(path, system);
@@ -159,9 +168,13 @@ export class Watchdog implements Disposable {
   #fail(error: Error): void {
     this[Symbol.dispose]();
     if (error.message === this.#fault.value?.reason) return;
-    this.#options.logger.error("cannot use the watchdog", { error });
-    const [, remedy] = DEVICE_FAULTS[error instanceof WatchdogError ? error.fault : "failed"];
-    this.#fault.set({ reason: error.message, advice: `On that host, ${remedy}` });
+    const { path, system, logger } = this.#options;
+    logger.error("cannot use the watchdog", { error });
+    const fault = error instanceof WatchdogError ? error.fault : "failed";
+    this.#isAbandoned = (fault === "busy" || fault === "ineffective") && isIpmi(path, system);
+    const [, remedy] = DEVICE_FAULTS[fault];
+    const restart = this.#isAbandoned && fault === "busy" ? "; then restart the master" : "";
+    this.#fault.set({ reason: error.message, advice: `On that host, ${remedy}${restart}` });
   }
 }
 

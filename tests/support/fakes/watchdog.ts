@@ -13,6 +13,8 @@ export class FakeWatchdog implements WatchdogSystem {
   /** With this, it accepts no other timeout. */
   fixedTimeoutS: number | undefined;
   isOpen = false;
+  /** Since it was opened. */
+  written = "";
   /** Infinity while it is disarmed. */
   resetsAt = Infinity;
   #timeoutS = 30;
@@ -26,7 +28,7 @@ export class FakeWatchdog implements WatchdogSystem {
   }
 
   read(path: string): string | undefined {
-    if (!this.exists) return undefined;
+    if (!this.exists || !path.startsWith("/sys/class/")) return undefined;
     if (path.endsWith("/nowayout")) return `${Number(this.nowayout)}\n`;
     return this.isArmed ? "active\n" : "inactive\n";
   }
@@ -34,6 +36,7 @@ export class FakeWatchdog implements WatchdogSystem {
   open(): number {
     if (this.openErrno || this.isOpen) return -(this.openErrno || EBUSY);
     this.isOpen = true;
+    this.written = "";
     if (!this.isArmed) this.#restart();
     return 3;
   }
@@ -61,13 +64,39 @@ export class FakeWatchdog implements WatchdogSystem {
     return 0;
   }
 
+  write(_: number, text: string): void {
+    this.written += text;
+  }
+
   /** The death of the holder has the same effect. */
   close(): void {
+    if (this.written.includes("V")) this.resetsAt = Infinity;
     this.isOpen = false;
     if (this.isArmed) this.#restart();
   }
 
   #restart(): void {
     if (!this.hasReset) this.resetsAt = monotonicNow() + 1000 * this.#timeoutS;
+  }
+}
+
+/** Like ipmi_watchdog, it shows only the parameters of its module, and announces no magic close. */
+export class FakeIpmiWatchdog extends FakeWatchdog {
+  override hasMagicClose = false;
+  action = "reset";
+  identity = "IPMI";
+
+  override read(path: string): string | undefined {
+    return {
+      "/sys/module/ipmi_watchdog/parameters/nowayout": this.nowayout ? "Y\n" : "N\n",
+      "/sys/module/ipmi_watchdog/parameters/action": `${this.action}\n`,
+    }[path];
+  }
+
+  override ioctl(fd: number, request: number, argument: Int32Array): number {
+    if (request === WDIOC.GETSUPPORT) {
+      new TextEncoder().encodeInto(this.identity, new Uint8Array(argument.buffer, 8));
+    }
+    return super.ioctl(fd, request, argument);
   }
 }

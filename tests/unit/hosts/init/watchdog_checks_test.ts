@@ -4,10 +4,15 @@ import { checkWatchdog } from "../../../../src/hosts/init/watchdog_checks.ts";
 
 const WATCHDOG = { path: "/dev/watchdog", timeoutMs: 5000, masterCount: 1 };
 const USABLE = { exists: "yes", writable: "yes", state: "inactive", nowayout: "0" };
+const IPMI = { state: "", nowayout: "", ipmiNowayout: "N", ipmiAction: "reset" };
 
 Deno.test("init rejects a watchdog that cannot work, and warns of what it cannot see", () => {
   const cases: [Record<string, string>, RegExp, Partial<Parameters<typeof checkWatchdog>[0]>?][] = [
     [{ "min_timeout": "", "max_timeout": "0" }, /^warning: .* was not opened/],
+    [IPMI, /^warning: .* was not opened/],
+    [{ ...IPMI, ipmiNowayout: "Y" }, /^error: .* nowayout=0/],
+    [{ ...IPMI, ipmiAction: "none" }, /^error: .* action=reset/],
+    [{ ...IPMI, state: "inactive", nowayout: "1" }, /^error: .* nowayout=0/],
     [{ exists: "" }, /^error: .* is missing/],
     [{ nowayout: "" }, /^error: .* is missing/],
     [{ nowayout: "1" }, /^error: .* nowayout=0/],

@@ -10,7 +10,7 @@ import { SessionFile } from "../../../../src/supervisor/release/session_file.ts"
 import { encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
 import { bootId } from "../../../../src/os/boot_id.ts";
 import { ownNamespaces, readProcess } from "../../../../src/os/processes.ts";
-import { FakeWatchdog } from "../../../support/fakes/watchdog.ts";
+import { FakeIpmiWatchdog, FakeWatchdog } from "../../../support/fakes/watchdog.ts";
 import { freePort } from "../../../support/ports.ts";
 import { TestProcess } from "../../../support/process.ts";
 import { until } from "../../../support/until.ts";
@@ -154,6 +154,28 @@ Deno.test("a watchdog is disarmed, and its session closed or replaced, only afte
   await Deno.mkdir(`${cwd}/unmounted`);
   await crash.release({ watchdogSystem, closeLimitMs: 1 });
   assert.ok(!watchdogSystem.isArmed, "although ZooKeeper does not respond");
+});
+
+Deno.test("after a failed cleanup, ipmi_watchdog counts as armed until the next boot", async () => {
+  await using crash = await Crash.create();
+  const afterStop = { argv: ["false"], timeoutMs: 60_000, environment: {}, cwd: "/" } as const;
+  const takeOverFrom = async (bootId: string | undefined): Promise<SessionFile> => {
+    const record = encodeRecord({
+      quorum: crash.server.address,
+      sessions: [SESSION],
+      workloads: [{ id: crypto.randomUUID(), afterStop }],
+      watchdog: "/dev/watchdog",
+      lock: { bootId, inode: (await Deno.stat(crash.path)).ino },
+    });
+    await Deno.writeFile(crash.path, record);
+    return await takeOverSessionFile(crash.path, {
+      watchdogSystem: new FakeIpmiWatchdog(),
+      logger: crash.log.logger,
+      signal: new AbortController().signal,
+    });
+  };
+  await assert.rejects(takeOverFrom(bootId()), /will reset this host/);
+  await using _ = await takeOverFrom("an earlier boot");
 });
 
 Deno.test("releaseSession() writes no password into the log", async () => {
