@@ -12,6 +12,7 @@ import type { FailsafeMember } from "../election/failsafe/member.ts";
 import type { LeaderAddress, LeaderInformation } from "../election/leadership.ts";
 import type { NodeStatus } from "../api/status.ts";
 import type { Confinement } from "../supervisor/launch/confinement.ts";
+import { HostUnits } from "../supervisor/units/host_units.ts";
 import { HostWatch } from "./host_watch.ts";
 import { describeNode, type NodeFacts, StartTime } from "./node_status.ts";
 import { MasterRole } from "./role.ts";
@@ -96,7 +97,7 @@ export class BoundMaster {
       clusterId: configuration.highAvailability.clusterId,
       role: this.role.phase,
       leader: this.leader.value,
-      ...running?.facts ?? { connection: { kind: "connecting" }, state: null },
+      ...running?.facts ?? this.#startingFacts,
       workers: workers.list({ limit: maxWorkers }),
       program: programOf(configuration.jobmanager.command),
       virtualIps: configuration.service.virtualIps?.map(nameOf),
@@ -131,6 +132,13 @@ export class BoundMaster {
   /** The status, and the number of all workers. */
   measure(options: { maxWorkers: number }): { status: NodeStatus; workersCount: number } {
     return { status: this.status(options), workersCount: this.options.workers.size };
+  }
+
+  /** The cleanup after a crash can hold up the start, just when the next leader must learn of a disk that is still here. */
+  get #startingFacts(): Running["facts"] {
+    const { units } = this.options.configuration.jobmanager.command ?? {};
+    const unitReport = units && { heldDisks: new HostUnits(units).heldDisks };
+    return { connection: { kind: "connecting" }, state: null, unitReport };
   }
 
   get #checkSettings(): HostCheckSettings | undefined {

@@ -1,15 +1,24 @@
 /** Repeats the cleanup of a stopped program, and holds back its master for as long as supervisor/holdings.ts demands. */
 
+import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay, sleep } from "../base/async/delay.ts";
+import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { ElectedError } from "../election/failsafe/forced_leadership.ts";
+import { GiveUpError } from "../election/fitness.ts";
+import type { RunContext } from "../supervisor/command_options.ts";
 import type { Leadership } from "../election/leadership.ts";
 import { type GuardSystem, HOST } from "../supervisor/guard/guard_system.ts";
-import { isCleanupFailing, unreleasedOf } from "../supervisor/holdings.ts";
+import {
+  cancelsMove,
+  isCleanupFailing,
+  isReleaseUnderWay,
+  unreleasedOf,
+} from "../supervisor/holdings.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 
 const KILL_INTERVAL_MS = 1000;
+const RELEASE_INTERVAL_MS = 250;
 const CLEANUP_PAUSES = { initialMs: 1000, maxMs: 10_000 };
 
 export class CommandRelease {
@@ -55,16 +64,61 @@ export class CommandRelease {
     while (!signal.aborted && !await this.tryRelease()) await sleep(pauses.next().value, signal);
   }
 
-  /** Returns when leadership may be released after the stop of the program. The signal is that of the term. */
+  /**
+   * Runs during a term. After a failed cleanup, no guard is left that would act at the deadline, and the loss of the
+   * lease itself comes too late to free a disk. Rejects with the signal's reason.
+   */
+  async cleanUpAtDeadline({ deadline }: RunContext, signal: AbortSignal): Promise<never> {
+    while (true) {
+      const leftMs = deadline() - this.#system.now();
+      this.#supervisor.note({ kind: "lease-seen", isExpiring: leftMs <= 0 });
+      if (leftMs <= 0 && isCleanupFailing(this.#supervisor.holdings)) {
+        await this.#supervisor.cleanUp();
+      }
+      await delay(
+        leftMs > 0 ? Math.min(leftMs, untilTickMs(KILL_INTERVAL_MS)) : RELEASE_INTERVAL_MS,
+        { signal },
+      );
+    }
+  }
+
+  /**
+   * Returns when leadership may be released after the stop of the program. The signal is that of the term, and `lease`
+   * that of a watchdog.
+   */
   async endTerm(
     leadership: Leadership,
-    { hasWatchdog, signal }: { hasWatchdog: boolean; signal: AbortSignal },
+    { lease, stopTimeoutMs = 0, signal }: {
+      lease?: { lost: AbortSignal };
+      stopTimeoutMs?: number;
+      signal: AbortSignal;
+    },
   ): Promise<void> {
     // Waits only if an error has ended the steps of the leader, and nothing has ended its term.
     await this.untilReleased(signal);
-    if (!hasWatchdog && await this.#keepForElection(leadership)) return;
+    if (!lease && await this.#keepForElection(leadership)) return;
     this.#supervisor.note({ kind: "term-ended" });
-    if (!hasWatchdog) await this.#untilDead(leadership);
+    const deadline = leadership.deadline();
+    if (!(signal.reason instanceof GiveUpError)) {
+      using ended = new AnySignal([leadership.handover, (lease ?? leadership).lost]);
+      await this.#whileUnderWay(stopTimeoutMs, ended.signal);
+    }
+    if (!lease) await this.#untilDead(deadline, leadership.lost);
+  }
+
+  /** A daemon that is asked to stop keeps its lease meanwhile: after its exit, it could not warn the next leader. */
+  async #whileUnderWay(limitMs: number, signal: AbortSignal): Promise<void> {
+    const deadline = this.#system.now() + limitMs;
+    let logged: string | undefined;
+    while (!signal.aborted && this.#system.now() < deadline) {
+      const reason = await this.cleanUp();
+      if (!isReleaseUnderWay(this.#supervisor.holdings)) return;
+      if (reason !== logged) {
+        this.#logger.warn("keeping leadership while the release is under way", { reason });
+      }
+      logged = reason;
+      await sleep(RELEASE_INTERVAL_MS, signal);
+    }
   }
 
   /** Returns true if ZooKeeper has elected this forced leader, and the next term takes over what its program has left. */
@@ -81,13 +135,11 @@ export class CommandRelease {
    * SIGKILL, or the search for processes or the after-stop hook fails, this waits until the current deadline of
    * the lease, as long as other masters would wait if this one had died. (The lease itself is still renewed.)
    */
-  async #untilDead(leadership: Leadership): Promise<void> {
+  async #untilDead(deadline: number, lost: AbortSignal): Promise<void> {
     const logger = this.#logger;
-    const { lost } = leadership;
-    const deadline = leadership.deadline();
     while (!lost.aborted) {
       const reason = await this.cleanUp();
-      if (reason === undefined) return;
+      if (!cancelsMove(this.#supervisor.holdings, { isForDefect: false })) return;
       const leftMs = deadline - this.#system.now();
       if (leftMs <= 0) {
         return logger.error("releasing leadership although the command may be alive", { reason });

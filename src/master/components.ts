@@ -23,6 +23,7 @@ import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import { reserveMs } from "../supervisor/lease_reserve.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
+import { diskPeers } from "./disk_peers.ts";
 import { openWatchdog } from "./open_watchdog.ts";
 import { electionLayout } from "../election/layout.ts";
 import { hasSuccessor } from "./unreachable_stop.ts";
@@ -97,10 +98,18 @@ export async function openComponents(
       startedAt,
     }),
   );
+  const others = member &&
+    (() => member.peers.configured().filter((name) => name !== member.participant));
   const command = await openLeaderCommand(options, {
     webuiPort,
     confinement,
     sessionFile: recorder?.path,
+    peers: others &&
+      diskPeers(others, {
+        web: parts.web,
+        startedAt,
+        clusterId: configuration.highAvailability.clusterId,
+      }),
     unfinished: recorder?.unfinished,
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
@@ -152,8 +161,8 @@ export async function openComponents(
     commandPort,
     commandUser: confinement.user,
     leader: () => master.leader.value,
-    peers: member && {
-      others: () => member.peers.configured().filter((name) => name !== member.participant),
+    peers: others && {
+      others,
       ask: async (name, signal) =>
         (await requestStatus(readHostPort(name), { web: parts.web, maxWorkers: 0, signal })).status,
     },

@@ -4,6 +4,7 @@ import { abortable } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
+import { runTasks } from "../base/async/run_together.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import { DEFECT_RETRY_MS, type Move } from "../election/switchover/planned_move.ts";
@@ -24,6 +25,8 @@ import type { Program } from "../supervisor/program.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
 import type { RestartLoopOptions } from "../supervisor/restart_loop.ts";
 import { type Protection, Supervisor } from "../supervisor/supervisor.ts";
+import { DiskHolders, type DiskPeers } from "../supervisor/units/disk_holders.ts";
+import { HostUnits } from "../supervisor/units/host_units.ts";
 import { UnitGroup } from "../supervisor/units/unit_group.ts";
 import { needsMoreThanKill, withCurrentHook } from "../supervisor/workload/hooks.ts";
 import type { Workload } from "../supervisor/workload/workload.ts";
@@ -55,6 +58,10 @@ export interface LeaderCommandOptions extends CommandSessionsOptions {
     isUnreachable: () => boolean;
     hasSuccessor: (leadership: Leadership, signal: AbortSignal) => Promise<boolean>;
   };
+  /** The paths of masterd.jobmanager.files. */
+  savedPaths?: readonly string[];
+  /** Absent without ZooKeeper. */
+  peers?: DiskPeers;
   /** One that lets the command run by default. */
   switch?: ProgramSwitch;
   /** The processes of this host by default. */
@@ -78,6 +85,7 @@ export class LeaderCommand implements AsyncDisposable {
   readonly program: Program;
   readonly health: CommandHealth;
   readonly release: CommandRelease;
+  readonly diskHolders: DiskHolders | undefined;
   #options: LeaderCommandOptions;
   readonly #supervisor: Supervisor;
   readonly #sessions: CommandSessions;
@@ -97,6 +105,7 @@ export class LeaderCommand implements AsyncDisposable {
     this.#sessions = new CommandSessions(options);
     this.#supervisor = this.#openSupervisor();
     this.release = new CommandRelease(this.#supervisor, options);
+    this.diskHolders = options.peers && new DiskHolders(options.peers, options.logger);
     this.program = this.#openProgram();
     this.reconfigure(options.command);
   }
@@ -214,23 +223,26 @@ export class LeaderCommand implements AsyncDisposable {
     const ended = new AnySignal([options.signal, disposed.signal]);
     const ready = Promise.withResolvers<boolean>();
     const onReady = () => ready.resolve(true);
-    const hasWatchdog = options.lease !== undefined;
-    const needsCleanup = this.settings.afterStop !== undefined && !hasWatchdog;
+    const needsCleanup = this.settings.afterStop !== undefined && options.lease === undefined;
     this.#supervisor.note({ kind: "term-began", needsCleanup });
     this.#plannedStop = new PlannedStop(this.#supervisor, this.#options.logger);
     const run = (signal: AbortSignal) =>
       this.switch.follow({
         run: (signal) => this.#run(context, { ...options, onReady, signal }),
         rest: async (signal) => {
-          await this.program.untilStopped(signal);
-          this.state.set({ kind: "idle" });
-          onReady();
+          await this.program.rest(context, { ...this.#loopOptions, onRested: onReady, signal });
           await this.release.untilClean(signal);
         },
-      }, signal);
+      }, signal).finally(() => this.program.finish?.(this.#loopOptions));
     const end = this.#plannedStop.follow(run, ended.signal).then((end) => end ?? {})
       .finally(() => this.#supervisor.note({ kind: "term-ending" }));
-    const limiting = this.#limitStops(leadership, end);
+    const limiting = runTasks({
+      end: () => Promise.allSettled([end]),
+      unreachableStops: this.#options.reachability &&
+        ((signal) => this.#limitStops(leadership, signal)),
+      lateCleanup: this.settings.afterStop &&
+        ((signal) => this.release.cleanUpAtDeadline(context, signal)),
+    }, new AbortController().signal);
     end.then(() => ready.resolve(false), ready.reject);
     // A caller that fails before it waits for `ready` reports its own error.
     ready.promise.catch(() => {});
@@ -247,7 +259,10 @@ export class LeaderCommand implements AsyncDisposable {
         });
         ended[Symbol.dispose]();
         await limiting;
-        await this.release.endTerm(leadership, { hasWatchdog, signal: options.signal });
+        await this.release.endTerm(leadership, {
+          ...options,
+          stopTimeoutMs: this.settings.stopTimeoutMs,
+        });
         this.state.set({ kind: "idle" });
       },
     };
@@ -273,12 +288,20 @@ export class LeaderCommand implements AsyncDisposable {
     await this.#sessions.closed;
   }
 
+  get #loopOptions(): Omit<RestartLoopOptions, "signal"> {
+    return {
+      restart: () => this.settings.restart,
+      onState: (state) => this.#show(state),
+      logger: this.#options.logger,
+    };
+  }
+
   async #run(
     context: RunContext,
     { pause = sleep, onReady, signal }: StartOptions & { onReady: () => void },
   ): Promise<{ wasKilled?: boolean }> {
     const end = await this.program.run(context, {
-      restart: () => this.#options.command.restart,
+      ...this.#loopOptions,
       health: this.health.options,
       pause: async (ms, signal) => {
         if (needsCleanup(this.#supervisor.holdings)) await this.release.tryRelease();
@@ -292,7 +315,6 @@ export class LeaderCommand implements AsyncDisposable {
         this.#show(state);
         if (isCommandReady(state)) onReady();
       },
-      logger: this.#options.logger,
       signal,
     });
     this.#wasKilled = end !== undefined && "wasKilled" in end;
@@ -300,16 +322,15 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** Limits each stop during this leadership, also the one for a shutdown of the daemon. */
-  async #limitStops(leadership: Leadership, end: Promise<unknown>): Promise<void> {
+  async #limitStops(leadership: Leadership, signal: AbortSignal): Promise<void> {
     const { reachability, logger } = this.#options;
-    if (reachability === undefined) return;
     await limitStops(this.state, {
-      isUnreachable: reachability.isUnreachable,
-      hasSuccessor: (signal) => reachability.hasSuccessor(leadership, signal),
+      isUnreachable: reachability!.isUnreachable,
+      hasSuccessor: (signal) => reachability!.hasSuccessor(leadership, signal),
       limitMs: () => this.settings.unreachableStopTimeoutMs ?? Infinity,
       kill: () => this.#supervisor.kill(),
       logger,
-      end,
+      signal,
     });
   }
 
@@ -327,6 +348,7 @@ export class LeaderCommand implements AsyncDisposable {
     return new Supervisor({
       ...this.#options,
       command: { argv, stopGraceMs, stopSignal, afterStop, logMaxBytes, relay },
+      isPlaceholder: command.isPlaceholder,
       unfinished: unfinished &&
         { workload: withCurrentHook(unfinished.workload, afterStop), reason: unfinished.reason },
       onWorkload: (workload, kept) => {
@@ -344,7 +366,8 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   #openProgram(): Program {
-    const { command: { units, logMaxBytes }, logFile, logKept, logger } = this.#options;
+    const { command: { units, afterStop, logMaxBytes }, logFile, logKept, logger } = this.#options;
+    const { confDir, savedPaths = [], system } = this.#options;
     const options = {
       settings: () => this.settings,
       switch: this.switch,
@@ -353,6 +376,14 @@ export class LeaderCommand implements AsyncDisposable {
     };
     if (units === undefined) return new CommandProgram(this.#supervisor, options);
     const log = new RotatingLog(logFile, { maxBytes: logMaxBytes, kept: logKept });
-    return new UnitGroup(this.#supervisor, { ...options, units, log });
+    return new UnitGroup(this.#supervisor, {
+      ...options,
+      host: new HostUnits(units, system?.unitSystem),
+      diskHolders: this.diskHolders,
+      afterStop: afterStop?.argv,
+      confDir,
+      savedPaths,
+      log,
+    });
   }
 }

@@ -15,7 +15,7 @@ export async function openLeaderCommand(
     & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
     & Pick<
       LeaderCommandOptions,
-      "onWorkload" | "onSessions" | "onRestart" | "unfinished" | "reachability"
+      "onWorkload" | "onSessions" | "onRestart" | "unfinished" | "reachability" | "peers"
     >,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;
@@ -30,6 +30,7 @@ export async function openLeaderCommand(
     quorum: mode.kind === "zookeeper" ? quorum : undefined,
     access: configuration.zookeeper,
     confDir,
+    savedPaths: [...configuration.state.files?.paths.values() ?? []],
     tickTimeMs,
     guard: [
       ...ownProgram(),

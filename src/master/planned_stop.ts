@@ -3,7 +3,7 @@ import { sleep } from "../base/async/delay.ts";
 import { TimeLimit } from "../base/async/time_limit.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { Move } from "../election/switchover/planned_move.ts";
-import { isCleanupFailing } from "../supervisor/holdings.ts";
+import { cancelsMove } from "../supervisor/holdings.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 import { monotonicNow } from "../base/clock.ts";
 
@@ -70,7 +70,7 @@ export class PlannedStop {
     do {
       const next = await this.#supervisor.cleanUp({ needsProof: true });
       if (next === undefined) return move.expired?.aborted ? problem : undefined;
-      if (move.isForDefect && !isCleanupFailing(this.#supervisor.holdings)) return undefined;
+      if (!cancelsMove(this.#supervisor.holdings, move)) return undefined;
       problem = next;
       move.hold?.({ problem, isCancelled: false });
       await sleep(RETRY_MS, ended.signal);

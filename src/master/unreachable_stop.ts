@@ -28,13 +28,13 @@ export interface UnreachableStopOptions {
 const INTERVAL_MS = 250;
 const REQUEST_LIMIT_MS = 5000;
 
-/** Calls `kill` for each stop that is overdue, until `end` settles. */
+/** Calls `kill` for each stop that is overdue, until the signal aborts. */
 export async function limitStops(
   state: LatestValue<CommandState>,
-  { kill, logger, end, ...options }: UnreachableStopOptions & {
+  { kill, logger, signal, ...options }: UnreachableStopOptions & {
     kill: () => Promise<void>;
     logger: Logger;
-    end: Promise<unknown>;
+    signal: AbortSignal;
   },
 ): Promise<void> {
   const killIfOverdue = async (signal: AbortSignal): Promise<void> => {
@@ -44,16 +44,13 @@ export async function limitStops(
     await kill();
     await aborted(signal);
   };
-  const limitEach = async (signal: AbortSignal): Promise<void> => {
-    while (!signal.aborted) {
-      const stop = await state.until(({ kind }) => kind === "stopping", { signal });
-      await runTogether(
-        [killIfOverdue, (signal) => state.until((now) => now !== stop, { signal })],
-        signal,
-      );
-    }
-  };
-  await runTogether([limitEach, () => Promise.allSettled([end])], new AbortController().signal);
+  while (!signal.aborted) {
+    const stop = await state.until(({ kind }) => kind === "stopping", { signal });
+    await runTogether(
+      [killIfOverdue, (signal) => state.until((now) => now !== stop, { signal })],
+      signal,
+    );
+  }
 }
 
 /**

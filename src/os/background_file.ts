@@ -70,7 +70,7 @@ export async function appendInBackground(path: string, bytes: Uint8Array): Promi
   await file.write(bytes);
 }
 
-const SYS_STATX = Deno.build.arch === "aarch64" ? 291n : 332n;
+export const SYS_STATX = Deno.build.arch === "aarch64" ? 291n : 332n;
 const [AT_EMPTY_PATH, STATX_NLINK] = [0x1000, 4];
 
 /** Frees the space of an open file that has no name any more. */
@@ -169,7 +169,10 @@ function write(fd: number, bytes: Uint8Array): Promise<number> {
 const inUse = new Set<readonly ArrayBufferView[]>();
 
 /** The garbage collector does not know that the other thread uses the buffers. */
-function keeping(buffers: readonly ArrayBufferView[], call: Promise<number>): Promise<number> {
+export function keeping(
+  buffers: readonly ArrayBufferView[],
+  call: Promise<number>,
+): Promise<number> {
   inUse.add(buffers);
   return call.finally(() => inUse.delete(buffers));
 }

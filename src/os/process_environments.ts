@@ -11,7 +11,7 @@ const MAX_THREADS = 4;
 const READ_LIMIT_MS = 250;
 const CHUNK_BYTES = 16 * 1024;
 
-/** The processes whose environment is still being read after the limit. */
+/** The processes that are still being read after the limit. */
 const blocked = new Set<number>();
 
 /** Those of the processes whose initial environment contains this `NAME=VALUE`, and can be read. */
@@ -22,7 +22,7 @@ export async function withVariable(pids: readonly number[], entry: string): Prom
     for (let pid; (pid = waiting.shift()) !== undefined;) {
       const path = cString(`/proc/${pid}/environ`);
       if (libc().access(path, R_OK) !== 0) continue;
-      const text = await unlessBlocked(pid, read(path));
+      const text = await unlessBlocked(pid, () => readInBackground(path));
       if (text === undefined) return;
       if (`\0${text}`.includes(`\0${entry}\0`)) found.push(pid);
     }
@@ -31,8 +31,12 @@ export async function withVariable(pids: readonly number[], entry: string): Prom
   return found;
 }
 
-/** With plain timers, because a signal for each process would cost more than the read. */
-function unlessBlocked(pid: number, reading: Promise<string>): Promise<string | undefined> {
+/**
+ * Undefined if this or an earlier read of the process blocks. It uses plain timers, because a signal for each process
+ * would cost more than the read.
+ */
+export function unlessBlocked<T>(pid: number, read: () => Promise<T>): Promise<T | undefined> {
+  if (blocked.has(pid) || blocked.size >= 2 * MAX_THREADS) return Promise.resolve(undefined);
   return new Promise((resolve, reject) => {
     const giveUp = (): void => {
       blocked.add(pid);
@@ -42,19 +46,20 @@ function unlessBlocked(pid: number, reading: Promise<string>): Promise<string | 
     let timer = setTimeout(() => {
       timer = setTimeout(giveUp, READ_LIMIT_MS);
     }, READ_LIMIT_MS);
-    reading.finally(() => {
+    read().finally(() => {
       clearTimeout(timer);
       blocked.delete(pid);
     }).then(resolve, reject);
   });
 }
 
-async function read(path: Uint8Array<ArrayBuffer>): Promise<string> {
+/** Empty if the file cannot be read. */
+export async function readInBackground(path: Uint8Array<ArrayBuffer>): Promise<string> {
   const fd = await libc().openInBackground(path, O_CLOEXEC, 0);
   if (fd < 0) return "";
   const buffer = new Uint8Array(CHUNK_BYTES);
   let text = "";
-  for (let length = CHUNK_BYTES; length === CHUNK_BYTES;) {
+  for (let length = CHUNK_BYTES; length > 0;) {
     length = await libc().readInBackground(fd, buffer, BigInt(CHUNK_BYTES));
     text += new TextDecoder().decode(buffer.subarray(0, Math.max(length, 0)));
   }

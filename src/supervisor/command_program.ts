@@ -5,7 +5,7 @@ import { readProcess } from "../os/processes.ts";
 import type { RunContext } from "./command_options.ts";
 import type { RunEnd } from "./command_state.ts";
 import { HotStandby, type HotStandbyOptions } from "./hot_standby.ts";
-import type { Program, ReloadOptions, ReloadResult } from "./program.ts";
+import type { Program, ReloadOptions, ReloadResult, RestOptions } from "./program.ts";
 import { type RestartLoopOptions, runWithRestarts } from "./restart_loop.ts";
 import type { RestartOptions } from "./restart_policy.ts";
 import type { Supervisor } from "./supervisor.ts";
@@ -32,6 +32,12 @@ export class CommandProgram implements Program {
 
   run(context: RunContext, options: RestartLoopOptions): Promise<RunEnd | undefined> {
     return runWithRestarts(this.#hotStandby ?? this.#supervisor, context, options);
+  }
+
+  async rest(_: RunContext, { onState, onRested, signal }: RestOptions): Promise<void> {
+    await this.untilStopped(signal);
+    onState({ kind: "idle" });
+    onRested();
   }
 
   async untilStopped(signal: AbortSignal): Promise<void> {

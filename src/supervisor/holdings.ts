@@ -27,11 +27,22 @@ type Run =
 type Term =
   | { kind: "none" }
   /** `ending`: nothing is started any more. `needsCleanup`: only a cleanup releases resources, and no watchdog. */
-  | { kind: "leading" | "ending"; needsCleanup: boolean }
+  | { kind: "leading" | "ending"; needsCleanup: boolean; isExpiring?: boolean }
   /** A forced leadership has ended, and the ordinary one that follows it gets its resources. */
   | { kind: "between" };
 
+/**
+ * In ascending order. `prepared`: before-start has succeeded, but no command or unit has started. `anything`: one of
+ * them has, or the hook was interrupted.
+ */
+const ACQUIRED = ["nothing", "prepared", "anything"] as const;
+type Acquired = typeof ACQUIRED[number];
+
 export interface Holdings {
+  /** Since the last successful cleanup. */
+  readonly acquired: Acquired;
+  /** A file system that before-start has mounted is still there. */
+  readonly hasHookMounts?: boolean;
   readonly term: Term;
   readonly run: Run;
   /** An earlier run whose resources the next one takes over. Its cleanup stays due until then. */
@@ -46,6 +57,10 @@ export type HoldingsEvent =
   | { kind: "activated" | "failed-checks" | "start-refused" }
   /** A guard has got the hooks of a new run, whose cleanup replaces that of the kept one. */
   | { kind: "taken-over" }
+  /** Whether only the time for the cleanup is left of the lease. */
+  | { kind: "lease-seen"; isExpiring: boolean }
+  | { kind: "acquired"; what: Acquired }
+  | { kind: "mounts-seen"; hasHookMounts: boolean }
   | { kind: "ended"; unfinished?: Unfinished }
   | { kind: "cleaned"; workload: Workload; remains?: Remains; isCleanupDue: boolean }
   | { kind: "kept"; workload: Workload };
@@ -54,10 +69,26 @@ const NONE = { kind: "none" } as const;
 
 /** `unfinished` is what the previous daemon has left. */
 export function firstHoldings(unfinished?: Unfinished): Holdings {
-  return nextHoldings({ term: NONE, run: NONE }, { kind: "ended", unfinished });
+  return nextHoldings({ term: NONE, run: NONE, acquired: "anything" }, {
+    kind: "ended",
+    unfinished,
+  });
 }
 
 export function nextHoldings(state: Holdings, event: HoldingsEvent): Holdings {
+  const next = afterEvent(state, event);
+  return holdsNothing(next) && next.acquired !== "nothing"
+    ? { ...next, acquired: "nothing" }
+    : next;
+}
+
+/** `beforeStart` is how the hook has exited, if nothing has run after it. */
+export function acquiredBy(beforeStart: "failed" | "succeeded" | undefined): Acquired {
+  if (beforeStart === undefined) return "anything";
+  return beforeStart === "failed" ? "nothing" : "prepared";
+}
+
+function afterEvent(state: Holdings, event: HoldingsEvent): Holdings {
   const { term, run, kept } = state;
   switch (event.kind) {
     case "term-began":
@@ -74,6 +105,16 @@ export function nextHoldings(state: Holdings, event: HoldingsEvent): Holdings {
         run: { kind: "active", keptReason: kept?.reason },
         hasFailedChecks: false,
       };
+    case "lease-seen":
+      return "needsCleanup" in term
+        ? { ...state, term: { ...term, isExpiring: event.isExpiring } }
+        : state;
+    case "acquired":
+      return ACQUIRED.indexOf(event.what) > ACQUIRED.indexOf(state.acquired)
+        ? { ...state, acquired: event.what }
+        : state;
+    case "mounts-seen":
+      return { ...state, hasHookMounts: event.hasHookMounts };
     case "failed-checks":
       return { ...state, hasFailedChecks: true };
     case "start-refused":
@@ -91,7 +132,7 @@ export function nextHoldings(state: Holdings, event: HoldingsEvent): Holdings {
 }
 
 function afterEnd(unfinished: Unfinished | undefined): Run {
-  if (unfinished === undefined) return NONE;
+  if (unfinished === undefined) return { ...NONE };
   const isCleanupDue = unfinished.workload.afterStop !== undefined;
   return { kind: "unfinished", leftover: { ...unfinished, isCleanupDue }, isRefused: false };
 }
@@ -104,7 +145,7 @@ function afterCleanup(
   const leftover = remains && { workload, ...remains, isCleanupDue };
   if (kept?.workload === workload) return { ...state, kept: leftover };
   if (run.kind !== "unfinished" || run.leftover.workload !== workload) return state;
-  return { ...state, run: leftover ? { ...run, leftover } : NONE };
+  return { ...state, run: leftover ? { ...run, leftover } : { ...NONE } };
 }
 
 /** What a cleanup must still end, the latest first. No cleanup runs while a command is active. */
@@ -121,6 +162,29 @@ export function isCleanupFailing(state: Holdings): boolean {
   return leftoversOf(state).some(({ isCleanupDue }) => isCleanupDue);
 }
 
+/** Whether a failing cleanup can leave something behind. A hook that only announces, or has nothing to undo, cannot. */
+function canHold(state: Holdings): boolean {
+  return state.acquired === "anything" || state.hasHookMounts === true ||
+    leftoversOf(state).some(({ kind = "hook-failed", isUnderWay }) =>
+      kind !== "hook-failed" || isUnderWay
+    );
+}
+
+/** Whether the leftovers cancel a move. One for a defect ends an outage, and so accepts more. */
+export function cancelsMove(state: Holdings, { isForDefect }: { isForDefect: boolean }): boolean {
+  if (isForDefect) return isCleanupFailing(state) && canHold(state);
+  return leftoversOf(state).length > 0 && (state.acquired === "prepared" || canHold(state));
+}
+
+/** Whether another master takes over whatever this one holds, so that a disk must be freed by force. */
+export function mustLeave({ term }: Holdings): boolean {
+  return term.kind === "none" || term.kind !== "between" && term.isExpiring === true;
+}
+
+export function isReleaseUnderWay(state: Holdings): boolean {
+  return leftoversOf(state).some(({ isUnderWay }) => isUnderWay);
+}
+
 /** Whether this leader must see its cleanup succeed before it gives up by itself. */
 export function needsCleanup({ term }: Holdings): boolean {
   return "needsCleanup" in term && term.needsCleanup;
@@ -128,13 +192,17 @@ export function needsCleanup({ term }: Holdings): boolean {
 
 /** The failure of the cleanup because of which this leader must not give up by itself. */
 export function unreleasedOf(state: Holdings): string | undefined {
-  return needsCleanup(state) && isCleanupFailing(state) ? leftoversOf(state)[0]!.reason : undefined;
+  return needsCleanup(state) && cancelsMove(state, { isForDefect: true })
+    ? leftoversOf(state)[0]!.reason
+    : undefined;
 }
 
 /** Whether a failing cleanup holds up a move now, or has failed before the active run. */
 export function blocksMove(state: Holdings): boolean {
   const { run } = state;
-  if (run.kind === "active") return needsCleanup(state) && run.keptReason !== undefined;
+  if (run.kind === "active") {
+    return needsCleanup(state) && run.keptReason !== undefined && canHold(state);
+  }
   return unreleasedOf(state) !== undefined;
 }
 
@@ -153,7 +221,9 @@ export function mayKeep(
   { term, run, hasFailedChecks }: Holdings,
   { isMoveCancelled }: { isMoveCancelled: boolean },
 ): "yes" | "no" | "unless-healthy" {
-  if (run.kind !== "unfinished" || run.leftover.kind !== "hook-failed") return "no";
+  if (
+    run.kind !== "unfinished" || run.leftover.kind !== "hook-failed" || run.leftover.hasSurvivor
+  ) return "no";
   if (term.kind !== "leading" && term.kind !== "between") return "no";
   // A check that had already failed cannot tell a container that has ended from one that hangs.
   if (hasFailedChecks && run.leftover.workload.afterStop?.argv) return "no";

@@ -15,6 +15,10 @@ export interface Program {
   readonly isProcess: boolean;
   /** Runs and restarts it until the signal aborts, and then stops it. Returns the end of its last run. */
   run(context: RunContext, options: RestartLoopOptions): Promise<RunEnd | undefined>;
+  /** Called instead of `run()` while an operator has stopped it. Returns when nothing of it has to run any more. */
+  rest(context: RunContext, options: RestOptions): Promise<void>;
+  /** Stops what `run()` or `rest()` has left running for the other. */
+  finish?(options: Pick<RestartLoopOptions, "onState">): Promise<void>;
   /** Returns when what runs outside of `run()` has followed a stop by an operator. */
   untilStopped(signal: AbortSignal): Promise<void>;
   /** Prepares it on a standby, until the result is disposed of. The signal is that of the master. */
@@ -28,6 +32,11 @@ export interface Program {
   findObstacle?(signal: AbortSignal): Promise<{ reason: string; advice: string } | undefined>;
   /** Called when the cool-down of its master ends. */
   forgetFailure?(): void;
+}
+
+export interface RestOptions extends RestartLoopOptions {
+  /** Called when the program is as the operator wants it. */
+  onRested: () => void;
 }
 
 export interface ReloadOptions {

@@ -2,7 +2,7 @@ import { aborted } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";
 import type { LatestValue } from "../base/async/latest_value.ts";
-import { runTogether } from "../base/async/run_together.ts";
+import { runTasks } from "../base/async/run_together.ts";
 import { describeError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { RunContext } from "./command_options.ts";
@@ -135,7 +135,7 @@ async function runUntilEnd(
 }
 
 async function checkHealth(
-  { pid, workloadId, probe: ownProbe }: RunningCommand,
+  { pid, workloadId, changes }: RunningCommand,
   { environment }: RunContext,
   { health, past, onState, logger }: RunOptions,
   signal: AbortSignal,
@@ -144,8 +144,10 @@ async function checkHealth(
   const probeEnvironment = { ...environment, MASTERD_WORKLOAD_ID: workloadId };
   const startedAt = new Date().toISOString();
   let isReady = false;
+  /** A restart by an operator needs a new proof of readiness, but only a failed check shows the service as down. */
+  let provenChange = changes?.latest.value;
   let verdict: Verdict | undefined;
-  let slowStart: { readyTimeoutMs: number; checkError: string } | undefined;
+  let slowStart: { readyTimeoutMs?: number; checkError: string } | undefined;
   const { reason: _reason, checkError: _error, ...recovered } = past;
   const show = () =>
     onState({
@@ -160,17 +162,27 @@ async function checkHealth(
     show();
   };
   const check = async (probe: ProbeContext | undefined, signal: AbortSignal): Promise<Verdict> => {
-    if (!isReady) {
+    const change = changes?.latest.value;
+    if (change?.isInProgress) return await unhealthyOrAborted(undefined, signal);
+    if (!isReady || change !== provenChange) {
       if (slowStart) showSlowStart(undefined);
       const failure = probe && await becomesReady(probe, {
         onSlow: (checkError) =>
           showSlowStart({ readyTimeoutMs: probe.health.readyTimeoutMs, checkError }),
+        onFailure(checkError) {
+          if (!isReady) return;
+          isReady = false;
+          showSlowStart({ checkError });
+        },
         signal,
       });
       if (failure) return failure;
       signal.throwIfAborted();
-      isReady = true;
-      show();
+      provenChange = change;
+      if (!isReady) {
+        isReady = true;
+        show();
+      }
     }
     return await unhealthyOrAborted(probe, signal);
   };
@@ -178,13 +190,18 @@ async function checkHealth(
   // With changed options, the timeout and the count of failures start again.
   while (verdict === undefined && !signal.aborted) {
     const used = health?.value;
-    const probe = used &&
-      { health: { probe: ownProbe, ...used }, environment: probeEnvironment, logger };
-    await runTogether([
-      async (signal) => void (verdict = await check(probe, signal)),
-      async (signal) =>
-        void await (health?.until((now) => now !== used, { signal }) ?? aborted(signal)),
-    ], signal);
+    const change = changes?.latest.value;
+    const probe = used && { health: used, environment: probeEnvironment, logger };
+    await runTasks({
+      async check(signal) {
+        const result = await check(probe, signal);
+        // A restart or reload that has not been noticed yet would explain the failure.
+        await changes?.refresh(signal);
+        if (changes?.latest.value === change) verdict = result;
+      },
+      newOptions: health && ((signal) => health.until((now) => now !== used, { signal })),
+      newChange: changes && ((signal) => changes.latest.until((now) => now !== change, { signal })),
+    }, signal);
   }
   return verdict ?? { reason: "ended" };
 }

@@ -9,7 +9,7 @@ import { type CommandEnd, CommandStartError, KILLED_MESSAGE } from "./command_st
 import type { CommandReport, GuardLink } from "./guard/guard_link.ts";
 import type { ActivateOrder, RunOrder } from "./guard/guard_protocol.ts";
 import { type GuardSystem, killWithLimit } from "./guard/guard_system.ts";
-import type { probe } from "./health/probe.ts";
+import type { LatestValue } from "../base/async/latest_value.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
 import type { KillResult, Workload } from "./workload/workload.ts";
 
@@ -23,6 +23,14 @@ const NEVER_RAN: CommandEnd = {
 
 const MIN_GRACE_MS = 1000;
 
+/** Restarts and reloads that an operator requests from systemd, during which the command does not end. */
+export interface OutsideChanges {
+  /** It is replaced when one begins, and when one has ended. */
+  readonly latest: LatestValue<{ isInProgress: boolean }>;
+  /** Looks for one now. */
+  refresh(signal: AbortSignal): Promise<void>;
+}
+
 /** A command that runs under a guard. */
 export interface RunningCommand {
   /** Also the number of its process group. */
@@ -33,8 +41,7 @@ export interface RunningCommand {
   readonly ended: Promise<CommandEnd>;
   /** Sends a signal, such as "SIGHUP", to the command's own process. */
   signal(name: string): void;
-  /** Replaces the plain health check. */
-  readonly probe?: typeof probe;
+  readonly changes?: OutsideChanges;
   /** The grace period for a planned stop. */
   readonly stopTimeoutMs?: number;
   /** Sends the stop signal, and SIGKILL after the grace period or at the deadline; resolves like `ended`. */
@@ -65,6 +72,7 @@ export class SupervisedCommand implements RunningCommand {
   readonly #finished = new AbortController();
   #progress: "starting" | "running" | "finished" = "starting";
   #remains: string | undefined;
+  #beforeStart: "failed" | "succeeded" | undefined;
   #pid = 0;
   #unsubscribe: () => void = () => {};
   #takingOver: Promise<void> | undefined;
@@ -100,6 +108,11 @@ export class SupervisedCommand implements RunningCommand {
 
   get stopTimeoutMs(): number | undefined {
     return this.#options.stopTimeoutMs();
+  }
+
+  /** How its hook has exited, if the command is known not to have run after it. */
+  get beforeStart(): "failed" | "succeeded" | undefined {
+    return this.#beforeStart;
   }
 
   /** Why the command has ended with `isGone: false`. */
@@ -239,6 +252,7 @@ export class SupervisedCommand implements RunningCommand {
         return void this.#updateWorkload({ untracked: report.reason });
       case "not-started":
         this.#remains = report.remains;
+        this.#beforeStart = report.beforeStart;
         return this.#settle(this.#startError(report));
       case "sessions":
         return this.#options.onSessions?.(report.sessions.map(parseSession), report.hasLease);
@@ -249,7 +263,8 @@ export class SupervisedCommand implements RunningCommand {
           pid: this.#pid,
         });
       case "ended": {
-        const { kind: _, cause, leftovers, remains, ...end } = report;
+        const { kind: _, cause, leftovers, remains, beforeStart, ...end } = report;
+        this.#beforeStart = beforeStart;
         const isGone = leftovers === 0 && remains === undefined;
         this.#remains = remains;
         return this.#settle({ cause, ...end, leftovers: leftovers ?? 0, isGone });
@@ -282,7 +297,7 @@ export class SupervisedCommand implements RunningCommand {
   }
 
   async #killAll(cause: "guard-died" | "guard-frozen"): Promise<void> {
-    const { link, system: { afterStop }, logger } = this.#options;
+    const { link, system: { afterStop, unitSystem }, logger } = this.#options;
     logger.error("the guard process failed: killing the command", {
       cause,
       pid: this.#pid,
@@ -293,6 +308,7 @@ export class SupervisedCommand implements RunningCommand {
     const { left: leftovers = 0, remains } = await cleanUpWorkload(this.workload, {
       kill,
       afterStop,
+      unitSystem,
       logger,
     });
     // A new guard would have the same bug, so another master gets its turn.

@@ -11,14 +11,17 @@ import type { GuardLink } from "./guard/guard_link.ts";
 import { GuardPool, type ReadyGuard } from "./guard/guard_pool.ts";
 import { type GuardSystem, HOST, killWithLimit } from "./guard/guard_system.ts";
 import {
+  acquiredBy,
   firstHoldings,
   type Holdings,
   type HoldingsEvent,
   leftoversOf,
   mayKeep,
+  mustLeave,
   nextHoldings,
   type Unfinished,
 } from "./holdings.ts";
+import { HookMounts } from "./workload/hook_mounts.ts";
 import { cleanUpWorkload } from "./workload/hooks.ts";
 import { type RunningCommand, SupervisedCommand } from "./running_command.ts";
 import type { Workload } from "./workload/workload.ts";
@@ -27,6 +30,8 @@ export interface SupervisorOptions {
   /** The program and arguments that start a guard process. */
   guard: readonly string[];
   command: CommandOptions;
+  /** The command does nothing, and only stands for hooks or units. */
+  isPlaceholder?: boolean;
   logFile: string;
   logKept: number;
   logger: Logger;
@@ -66,6 +71,7 @@ export class Supervisor implements AsyncDisposable {
   readonly #guards: GuardPool;
   /** A hot standby starts in the background, and one run of a hook would kill the other. */
   readonly #cleanups = new KeyedQueue();
+  readonly #hookMounts = new HookMounts();
   readonly #cwd = Deno.cwd();
   #running: { command: SupervisedCommand; finished: Promise<void> } | undefined;
   #holdings: Holdings;
@@ -168,13 +174,26 @@ export class Supervisor implements AsyncDisposable {
     const result = await cleanUpWorkload(workload, {
       kill: () => killWithLimit(workload, this.#system),
       afterStop: this.#system.afterStop,
+      unitSystem: this.#system.unitSystem,
+      isForced: mustLeave(this.#holdings),
       logger: this.#options.logger,
     });
     const remains = result.remains?.kind === "untracked" && !needsProof
       ? undefined
       : result.remains;
+    this.#noteMounts();
     this.note({ kind: "cleaned", workload, remains, isCleanupDue: result.hasHookFailed ?? false });
     return remains?.reason;
+  }
+
+  #noteActivation(): void {
+    const { beforeStart, afterStop } = this.#options.command;
+    if (beforeStart && afterStop) this.#hookMounts.begin();
+    this.note({ kind: "activated" });
+  }
+
+  #noteMounts(): void {
+    this.note({ kind: "mounts-seen", hasHookMounts: this.#hookMounts.areLeft() });
   }
 
   #forgetKept(): void {
@@ -215,7 +234,7 @@ export class Supervisor implements AsyncDisposable {
     const guard = await this.#guards.acquire(signal);
     const command = await this.#prepare(guard, context, signal);
     invariant(this.#running === undefined, "a daemon runs one command at a time");
-    if (!context.isStandby) this.note({ kind: "activated" });
+    if (!context.isStandby) this.#noteActivation();
     this.#running = { command, finished: this.#oversee(command, guard.link) };
     await command.started(signal).catch((error) => {
       // The guard has run after-stop for this attempt, too.
@@ -223,6 +242,7 @@ export class Supervisor implements AsyncDisposable {
       if (hasRunHooks && !context.isStandby) this.#forgetKept();
       throw error;
     });
+    this.#hookMounts.end();
     if (!context.isStandby) this.#forgetKept();
     return command;
   }
@@ -246,8 +266,9 @@ export class Supervisor implements AsyncDisposable {
       if (terms.afterStop) void command.recordHook(undefined);
       throw error;
     }
-    if (!command.hasEnded) this.note({ kind: "activated" });
+    if (!command.hasEnded) this.#noteActivation();
     await abortable(command.activate(context, terms), signal);
+    this.#hookMounts.end();
     // A standby that has exited may never have got its hooks.
     if (!command.hasEnded) this.#forgetKept();
   }
@@ -349,6 +370,14 @@ export class Supervisor implements AsyncDisposable {
     await command.run();
     const { isGone } = await command.ended;
     const unfinished = isGone ? undefined : { workload: command.workload, reason: command.remains };
+    if (this.#holdings.run.kind === "active") {
+      const ranOnlyHooks = this.#options.isPlaceholder && command.pid > 0;
+      this.note({
+        kind: "acquired",
+        what: acquiredBy(ranOnlyHooks ? "succeeded" : command.beforeStart),
+      });
+      this.#noteMounts();
+    }
     this.note({ kind: "ended", unfinished });
     if (isGone) void this.#onWorkload(undefined);
     this.#running = undefined;

@@ -4,7 +4,7 @@
  */
 import { basename, dirname, join, resolve } from "node:path";
 import type { FileNeed } from "../../supervisor/launch/program_check.ts";
-import { isMount, mountPointOf } from "../../supervisor/units/presence.ts";
+import { isMount, mountPointOf } from "../../supervisor/units/unit_name.ts";
 import type { Configuration } from "../configuration.ts";
 import type { Key } from "../key.ts";
 import { KEYS } from "../keys.ts";

@@ -1,5 +1,5 @@
 import { invalidText } from "../../base/config_error.ts";
-import { UNIT_NAME } from "../../supervisor/units/presence.ts";
+import { UNIT_NAME } from "../../supervisor/units/unit_name.ts";
 
 const OTHER_TYPES = /\.(?:target|socket|timer|path|slice|scope|swap|automount|device)$/;
 /** As many as a status shows. */

@@ -14,7 +14,7 @@ import { readCredentials } from "../../net/tls/files.ts";
 import type { TokenRole } from "../../auth/tokens.ts";
 import { readTokens } from "../../api/access/token_file.ts";
 import { StartError } from "../../base/start_error.ts";
-import { isMount } from "../../supervisor/units/presence.ts";
+import { isMount } from "../../supervisor/units/unit_name.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, type Loaded, problemAt } from "./installation.ts";
 import { ignoreMissing } from "../../os/files.ts";

@@ -1,6 +1,6 @@
 import { unitDirectory } from "../../os/systemd/boot.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { DROP_IN } from "../../supervisor/units/gate.ts";
+import { DROP_IN } from "../../supervisor/units/drop_in.ts";
 import { HEADER } from "./unit_file.ts";
 import type { Host } from "../host.ts";
 import { inCluster, type Installation } from "../installation.ts";

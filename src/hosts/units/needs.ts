@@ -38,7 +38,7 @@ export async function unitNeeds(
   settings: Settings,
 ): Promise<UnitNeeds[]> {
   const { configuration } = loaded;
-  const { isManaged, highAvailability: { mode }, jobmanager, service, watchdog } = configuration;
+  const { isManaged, highAvailability: { mode }, jobmanager, service } = configuration;
   const { homeDir, confDir, program } = settings;
   const isHere = ({ host }: { host: Host }) => isOwnHost(host, settings);
   const zooCfg = await ownZooCfg(configuration, settings);
@@ -62,7 +62,7 @@ export async function unitNeeds(
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
       ...configuredNeeds(configuration, { zooCfg, webPort: port }),
-      hasReleaseUnit: mode.kind === "zookeeper" && !jobmanager.command?.afterStop && !watchdog,
+      releaseUnit: releaseUnitKind(configuration),
       commandUser: jobmanager.command?.user,
       ...masterPaths(configuration),
       isOptional: isWorkerHost,
@@ -86,6 +86,14 @@ export async function masterNeeds(
     zooCfg: await ownZooCfg(configuration, { homeDir }),
     webPort,
   });
+}
+
+function releaseUnitKind(
+  { highAvailability: { mode }, jobmanager: { command }, watchdog }: Configuration,
+): UnitNeeds["releaseUnit"] {
+  if (mode.kind !== "zookeeper") return undefined;
+  if (command?.units) return "if-frozen";
+  return command?.afterStop || watchdog ? undefined : "always";
 }
 
 /** Undefined if the cluster has no servers of its own. */

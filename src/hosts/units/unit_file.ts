@@ -34,8 +34,8 @@ export interface UnitNeeds {
   readonly writable?: readonly string[];
   /** Whether a shutdown must stop it before the workers of its host. */
   readonly stopsFirst?: boolean;
-  /** Whether a second unit waits to close its session after a crash. */
-  readonly hasReleaseUnit?: boolean;
+  /** When a second unit, which waits beside it, closes its session after a crash. */
+  readonly releaseUnit?: "always" | "if-frozen";
   /** Whether it gets a unit only if masterd already runs it. */
   readonly isOptional?: boolean;
 }
@@ -96,7 +96,7 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }):
     ],
     kind !== "zookeeper" && `After=${["zookeeper.service", ...servers].join(" ")}`,
     needs.stopsFirst && workers.map((unit) => `After=${unit}`),
-    needs.hasReleaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
+    needs.releaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
     machine && `ConditionHost=${machine}`,
     // The units remain after a removal without purge.
     setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
@@ -124,8 +124,19 @@ const RELEASE_OUTCOMES = [
 ];
 
 /**
+ * systemd's watchdog kills a master whose cgroup is frozen, but ExecStopPost= then starts frozen, too, and nothing would
+ * end the units of the program. A shell waits for that case, with a hundredth of masterd's memory.
+ */
+const RELEASE_IF_FROZEN = [
+  'cgroup=$(systemctl show --value -p ControlGroup "$1")',
+  'flock --shared 0 <"$2"',
+  'grep -qsx 1 "/sys/fs/cgroup$cgroup/cgroup.freeze" "/sys/fs/cgroup/unified$cgroup/cgroup.freeze" || exit 0',
+  'exec "$0" release --session-file "$2"',
+].join("; ");
+
+/**
  * When a daemon dies, systemd kills all processes of its unit, so only one outside it can close the session without
- * first having to start. Nothing depends on it: ExecStopPost= does the same later.
+ * first having to start. Unless the cgroup is frozen, ExecStopPost= does the same later.
  */
 export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }): string {
   const { unit, scope, program, environmentFile } = setup;
@@ -141,7 +152,13 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     `ConditionPathExists=${runtimeDir}/session`,
     "\n[Service]",
     `EnvironmentFile=-${escaped(environmentFile)}`,
-    `ExecStart=${commandLine([program, "release", "--wait"])} --session-file ${runtimeDir}/session`,
+    needs.releaseUnit === "if-frozen"
+      ? `ExecStart=${
+        commandLine(["sh", "-c", RELEASE_IF_FROZEN, program, unit])
+      } ${runtimeDir}/session`
+      : `ExecStart=${
+        commandLine([program, "release", "--wait"])
+      } --session-file ${runtimeDir}/session`,
     [`SuccessExitStatus=${RELEASE_OUTCOMES.join(" ")}`, "Restart=on-abnormal", "RestartSec=1s"],
     // A restart of the master waits for this.
     "TimeoutStopSec=500ms",

@@ -65,11 +65,11 @@ const stop: Action = async (command, { signal }) => {
   return command.wasKilled ? done("the program did not stop in time, and was killed") : NOTHING;
 };
 
-const start: Action = async (command, { signal }) => {
+const start: Action = async (command, { isForced, signal }) => {
   if (command.switch.isStopped) return failed("the program was stopped again meanwhile");
   const before = command.state.value.kind === "waiting" ? command.state.value : undefined;
   if (before) command.switch.restart();
-  return command.isLeading ? await untilStarted(command, { before, signal }) : NOTHING;
+  return command.isLeading ? await untilStarted(command, { before, isForced, signal }) : NOTHING;
 };
 
 const validate: Action = async (_, { validation, signal }) => {
@@ -141,8 +141,38 @@ function isWorking(state: CommandState): state is CommandState & { kind: "standb
   return state.kind === "standby" || state.kind === "running" && state.isReady;
 }
 
-/** Waits for the result of the first start after the state `before`. */
+/** Like `startResult()`, but reports a disk that another master has, unless the operator accepts that risk. */
 async function untilStarted(
+  command: LeaderCommand,
+  { before, isForced, signal }: {
+    before: CommandState | undefined;
+    isForced?: boolean;
+    signal: AbortSignal;
+  },
+): Promise<Result> {
+  let result: Result | undefined;
+  const watchDisks = async (signal: AbortSignal): Promise<void> => {
+    while (result === undefined) {
+      await delay(SETTLE_MS, { signal });
+      const [disk] = command.diskHolders?.awaited ?? [];
+      if (isForced) command.diskHolders?.override();
+      else if (disk) {
+        result = failed(
+          `the units wait until ${disk.master} releases ${disk.unit}; see \`masterd status\``,
+        );
+      }
+    }
+  };
+  await runTogether([
+    async (signal) => result = await startResult(command, { before, signal }),
+    watchDisks,
+  ], signal);
+  signal.throwIfAborted();
+  return result!;
+}
+
+/** Waits for the result of the first start after the state `before`. */
+async function startResult(
   command: LeaderCommand,
   { before, signal }: { before: CommandState | undefined; signal: AbortSignal },
 ): Promise<Result> {
@@ -165,7 +195,11 @@ async function untilStarted(
     return failed("was interrupted, for example by a failover; see `masterd status`");
   }
   const failure = commandFailure(commandOf({ command: { ...state } })!);
-  return failed(`the program fails (${failure}); read ${commandLog("")}`);
+  return failed(
+    `the program fails (${failure}); read ${
+      command.program.isProcess ? commandLog("") : "the journal of that unit (journalctl -u)"
+    }`,
+  );
 }
 
 /** Whether this process is still the program after a moment. */

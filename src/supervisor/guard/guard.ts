@@ -11,7 +11,8 @@ import { formatSession, formatSessionId } from "../../zookeeper/relay/session_te
 import { withConnectString, ZooKeeperRelay } from "../../zookeeper/relay/zookeeper_relay.ts";
 import type { RelayedEnsemble } from "../command_options.ts";
 import type { Confinement } from "../launch/confinement.ts";
-import { prepareGates } from "../units/gate.ts";
+import { Gates } from "../units/gate.ts";
+import { LINUX } from "../units/system.ts";
 import { DAEMONIZED, HANDED_OVER } from "../workload/detaching.ts";
 import {
   type ActivateOrder,
@@ -107,6 +108,8 @@ class Guard implements AsyncDisposable {
   #afterStop: Hooks["afterStop"];
   /** Why the command was not started, for the last report. */
   #refusal: { error: string; isPermanent: boolean } | undefined;
+  /** For the last report, if the command has not run. */
+  #beforeStart: "failed" | "succeeded" | undefined;
   /** Details for the report "ended". */
   #details: { wasKilled?: boolean; error?: string } = {};
   #release: Promise<void> | undefined;
@@ -235,16 +238,19 @@ class Guard implements AsyncDisposable {
     const { tree, logger } = this.#options;
     const { signal } = this.#killing;
     this.#afterStop = afterStop;
-    prepareGates(afterStop?.units ?? []);
+    new Gates(afterStop?.units ?? [], LINUX).prepare();
+    let hasExited = false;
     // Written before the order to the command, and not awaited, because failover waits for this.
     this.#inBackground(tree.killer.setState(`running ${this.#options.command.pid}`));
     // As a part of the workload, the hook cannot continue after the deadline or the after-stop hook.
     const problem = beforeStart && await runHook("before-start", beforeStart, {
       id: tree.workload.id,
       onSpawn: (pid) => tree.add(pid),
+      onExit: () => hasExited = true,
       logger,
       signal,
     });
+    if (problem !== undefined && hasExited) this.#beforeStart = "failed";
     if (problem !== undefined && !signal.aborted) throw new Error(problem);
     if (Deno.ppid !== this.#daemonPid) this.#daemonGone();
     this.#handle({ kind: "time-passed" });
@@ -307,7 +313,10 @@ class Guard implements AsyncDisposable {
     const { command, tree, logger } = this.#options;
     const outcome = await this.#launch(order).catch((error: Error) => error);
     if (outcome instanceof Error) return this.#cannotStart(outcome.message, false);
-    if (outcome.kind === "refused") return this.#cannotStart(outcome.problem, true);
+    if (outcome.kind === "refused") {
+      this.#beforeStart = "succeeded";
+      return this.#cannotStart(outcome.problem, true);
+    }
     if (outcome.kind === "gone") {
       return this.#cannotStart("Cannot start the command: its process ended", false);
     }
@@ -405,6 +414,7 @@ class Guard implements AsyncDisposable {
         kill: () => tree.kill(this.#closing.signal),
         onSpawn: (pid) => tree.exclude(pid),
         isGuard: true,
+        isForced: cause === "deadline" || this.#release !== undefined,
         logger,
       });
     // The process group has just got SIGKILL. While it exits, a release can connect, and one search is then enough.
@@ -416,10 +426,11 @@ class Guard implements AsyncDisposable {
     if (left === 0) this.#inBackground(tree.killer.setState("idle"));
     const { code, signal } = left === 0 ? await command.status : { code: null, signal: "SIGKILL" };
     const exit = { code: signal === null ? code : null, signal, cause, leftovers: left ?? null };
+    const result = { remains: remains?.reason, beforeStart: remains && this.#beforeStart };
     this.#report(
       this.#refusal
-        ? { kind: "not-started", ...this.#refusal, remains: remains?.reason }
-        : { kind: "ended", ...exit, ...this.#details, remains: remains?.reason },
+        ? { kind: "not-started", ...this.#refusal, ...result }
+        : { kind: "ended", ...exit, ...this.#details, ...result },
     );
     while (left) {
       logger.error("processes survive SIGKILL", { left });

@@ -1,7 +1,7 @@
 import * as v from "valibot";
 import { SessionText } from "../../zookeeper/relay/session_text.ts";
 import type { CleanupCall, HookCall, RelayedEnsemble } from "../command_options.ts";
-import { UNIT_NAME } from "../units/presence.ts";
+import { UNIT_NAME } from "../units/unit_name.ts";
 import { isWorkloadId } from "../workload/workload.ts";
 import { Amount, Count, Finite } from "../../base/schema.ts";
 import { asObject, fields, parseJson } from "../../base/json_document.ts";
@@ -33,6 +33,7 @@ const HookFields = v.object({
   environment: Variables,
   cwd: Text,
   units: v.optional(v.array(v.pipe(Text, v.regex(UNIT_NAME)))),
+  sparesDiskUsers: v.optional(Flag),
 });
 const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));
 export const Cleanup = Hook as v.GenericSchema<unknown, CleanupCall>;
@@ -50,6 +51,9 @@ export function decodeCleanup<T extends { afterStop?: CleanupCall }>(owner: T): 
   const { argv, ...afterStop } = owner.afterStop;
   return argv?.join() === "true" ? { ...owner, afterStop } : owner;
 }
+
+/** How before-start has exited, if the command is known not to have run after it. */
+const BeforeStart = v.optional(v.picklist(["failed", "succeeded"]));
 
 const ACTIVATION = {
   /** Added to the environment of the guard. */
@@ -96,6 +100,7 @@ const REPORTS = [
     error: Text,
     isPermanent: Flag,
     isLate: v.optional(Flag),
+    beforeStart: BeforeStart,
     remains: v.optional(Text),
   }),
   // `Workload.untracked` has changed.
@@ -116,6 +121,7 @@ const REPORTS = [
     leftovers: v.nullable(Whole),
     remains: v.optional(Text),
     wasKilled: v.optional(Flag),
+    beforeStart: BeforeStart,
     error: v.optional(Text),
   }),
 ] as const;

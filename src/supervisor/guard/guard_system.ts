@@ -1,5 +1,6 @@
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import type { UnitSystem } from "../units/system.ts";
 import type { runAfterStop } from "../workload/hooks.ts";
 import { type KillResult, killWorkload, type Workload } from "../workload/workload.ts";
 
@@ -12,6 +13,7 @@ export interface GuardSystem {
   ): Promise<KillResult>;
   /** Replaces the units' cleanup and the hook. */
   afterStop?: typeof runAfterStop;
+  unitSystem?: UnitSystem;
   now(): number;
   limits: GuardLimits;
 }

@@ -70,7 +70,11 @@ export async function findForeignListeners(
  */
 export async function becomesReady(
   context: ProbeContext,
-  { onSlow, signal }: { onSlow: (checkError: string) => void; signal: AbortSignal },
+  { onSlow, onFailure, signal }: {
+    onFailure?: (checkError: string) => void;
+    onSlow: (checkError: string) => void;
+    signal: AbortSignal;
+  },
 ): Promise<CheckFailure | undefined> {
   const { health: { target, readyTimeoutMs }, logger } = context;
   using limit = new TimeLimit({ ms: readyTimeoutMs, signal });
@@ -93,7 +97,10 @@ export async function becomesReady(
     } catch (failure) {
       // A check that was interrupted does not know why the command is not ready.
       if (limit.signal.aborted) lastCheckPendingMs = Math.round(monotonicNow() - startedAt);
-      else error = failure as Error;
+      else {
+        error = failure as Error;
+        onFailure?.(causeOf(error));
+      }
     }
     await sleep(pauses.next().value, limit.signal);
   }

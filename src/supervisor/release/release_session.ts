@@ -303,7 +303,7 @@ async function cleanUp(
   { signal, logger, guarded, kill = killWorkload }: ReleaseOptions,
 ): Promise<Remains | undefined> {
   if (workload.id === guarded?.id) return await guarded.remains;
-  const options = { logger, kill: () => kill(workload, { signal }) };
+  const options = { logger, isForced: true, kill: () => kill(workload, { signal }) };
   const { left, remains } = await cleanUpWorkload(workload, options);
   invariant(left === 0 || remains !== undefined, "a release requires a dead command");
   return remains;

@@ -1,45 +1,85 @@
-/** Calls systemd's tools for the units of the program. The caller's signal limits each call. */
+/** Calls systemd's tools for the units of the program, and reads their answers. The caller's signal limits each call. */
 
 import { abortable } from "../../base/async/abortable.ts";
 import { signalChild } from "../../os/processes.ts";
 
 export type UnitProperties = Readonly<Partial<Record<string, string>>>;
+/** Returns the output of a program, or rejects with its error message. */
+export type Run = (argv: readonly string[], signal: AbortSignal) => Promise<string>;
 
 /** In a shutdown, an ordinary stop job would wait for the stop of the master, which waits for that job. */
-export const STOP = ["stop", "--job-mode=ignore-dependencies"] as const;
+export const STOP = ["systemctl", "stop", "--job-mode=ignore-dependencies"] as const;
+/** The properties that change while a unit runs. */
+export const STATE = "ActiveState,SubState,Job,Result,MainPID,InvocationID," +
+  "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic";
 
-/** Returns the output, or rejects with the error message. */
-export function systemctl(args: readonly string[], signal: AbortSignal): Promise<string> {
-  return outputOf(["systemctl", ...args], signal);
-}
+const DAY_MS = 86_400_000;
+const SPANS_MS: Readonly<Record<string, number>> = {
+  us: 0.001,
+  ms: 1,
+  s: 1000,
+  min: 60_000,
+  h: 3_600_000,
+  d: DAY_MS,
+  w: 7 * DAY_MS,
+  month: 30.4375 * DAY_MS,
+  y: 365.25 * DAY_MS,
+};
 
 /** The properties of each unit, in the order of the units. */
 export async function showUnits(
   units: readonly string[],
-  { names, signal }: { names: string; signal: AbortSignal },
+  { names, run = outputOf, signal }: { names: string; run?: Run; signal: AbortSignal },
 ): Promise<UnitProperties[]> {
-  return parseUnitProperties(
-    await systemctl(["show", `--property=Id,${names}`, "--", ...units], signal),
-  );
+  const argv = ["systemctl", "show", `--property=Id,${names}`, "--", ...units];
+  const found = parseUnitProperties(await run(argv, signal)).filter(({ Id }) => Id);
+  if (found.length !== units.length) throw new Error("systemd has not described all units");
+  return found;
 }
 
-/** Parses the output of `systemctl show`. */
+/** Parses the output of `systemctl show`. The values of a repeated property become lines. */
 export function parseUnitProperties(text: string): UnitProperties[] {
-  return text.trim().split(/\n\n+/).map((block) =>
-    Object.fromEntries([...block.matchAll(/^(\w+)=(.*)/gm)].map(([, name, value]) => [name, value]))
-  );
+  return text.trim().split(/\n\n+/).map((block) => {
+    const byName = Map.groupBy(block.matchAll(/^(\w+)=(.*)/gm), ([, name]) => name);
+    return Object.fromEntries(
+      [...byName].map(([name, lines]) => [name, lines.map(([, , value]) => value).join("\n")]),
+    );
+  });
 }
 
-export function journalOf(
-  unit: string,
-  { since, signal }: { since: Date; signal: AbortSignal },
-): Promise<string> {
-  const lines = ["--boot", `--since=@${Math.floor(since.getTime() / 1000)}`, "--lines=10"];
-  return outputOf(["journalctl", "--quiet", "--output=cat", ...lines, "--unit", unit], signal);
+/** The milliseconds of a limit such as `1min 30s`; Infinity if there is none. */
+export function parseTimeSpan(text = ""): number {
+  const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];
+  return parts.reduce((sum, [, count, name]) => sum + Number(count) * SPANS_MS[name!]!, 0) ||
+    Infinity;
+}
+
+/** The units in these properties. systemctl quotes names that have a backslash. */
+export function namedUnits(...values: (string | undefined)[]): string[] {
+  return [...new Set(values.join(" ").replaceAll("\\\\", "\\").match(/[^\s"]+/g))];
+}
+
+export function isUnitStopped({ ActiveState: state }: UnitProperties): boolean {
+  return state === "inactive" || state === "failed";
+}
+
+/** A unit has a job throughout `systemctl restart`. After a crash or a plain stop, it has none. */
+export function unitCondition(
+  { ActiveState: state = "", Job: job }: UnitProperties,
+): "active" | "changing" | "ended" {
+  if (Number(job) > 0 || ["activating", "reloading", "refreshing"].includes(state)) {
+    return "changing";
+  }
+  return state === "active" ? "active" : "ended";
+}
+
+/** Whether systemd has nothing left to do for the unit. */
+export function isSettled(unit: UnitProperties): boolean {
+  return unitCondition(unit) !== "changing" && unit.ActiveState !== "deactivating";
 }
 
 /** A shell loads the program, because this thread waits for that. With the variable, it would report to systemd as the daemon. */
-async function outputOf(argv: readonly string[], signal: AbortSignal): Promise<string> {
+export async function outputOf(argv: readonly string[], signal: AbortSignal): Promise<string> {
   signal.throwIfAborted();
   const args = ["-c", 'unset NOTIFY_SOCKET; exec "$@"', "masterd-units", ...argv];
   const child = new Deno.Command("sh", {

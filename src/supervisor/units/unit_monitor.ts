@@ -1,137 +1,188 @@
 /** Follows the started units of a leader, and tells a failure from a restart or reload by an operator. */
 
 import { abandonAfter } from "../../base/async/abortable.ts";
-import { delay } from "../../base/async/delay.ts";
+import { delay, untilTickMs } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { readProcess } from "../../os/processes.ts";
+import { type UnitLimits, UNLIMITED_UNIT_MS } from "../command_options.ts";
 import type { ServiceEvidence } from "../health/service_evidence.ts";
-import { isPresent } from "./presence.ts";
-import { showUnits, type UnitProperties } from "./systemctl.ts";
+import type { OutsideChanges } from "../running_command.ts";
+import type { HostUnits } from "./host_units.ts";
+import { isLimitedBySystemd, QUERY_TIMEOUT_MS } from "./jobs.ts";
+import { triggersOf } from "./members.ts";
+import { showUnits, STATE, unitCondition, type UnitProperties } from "./systemctl.ts";
+import { isMount, mountPointOf, typeOf } from "./unit_name.ts";
+import type { UnitStep } from "./unit_status.ts";
 
 export interface UnitFailure {
   unit: string;
   error: string;
 }
 
+/** A listed unit that this leader has started. */
+export interface StartedUnit {
+  readonly name: string;
+  /** Its latest state, and when this process first saw that ActiveState. */
+  state: UnitProperties;
+  since: number;
+  /** Whether it had a process after its start. */
+  hadProcesses: boolean;
+}
+
+interface MonitorOptions {
+  host: HostUnits;
+  limits: () => UnitLimits;
+  /** It fails during a restart, which is an outage although the program does not end. */
+  evidence?: ServiceEvidence;
+}
+
 const POLL_MS = 200;
 /** systemd is asked this often even if the kernel shows no change. */
 const QUERY_INTERVAL_MS = 5000;
-export const QUERY_TIMEOUT_MS = 10_000;
-const PROPERTIES = "ActiveState,Job,Result,MainPID,InvocationID";
-
-/** A unit has a job throughout `systemctl restart`. After a crash or a plain stop, it is inactive without one. */
-export function unitCondition(
-  { ActiveState: state, Job: job }: UnitProperties,
-): "active" | "changing" | "ended" {
-  if (
-    Number(job) > 0 || state === "activating" || state === "reloading" || state === "refreshing"
-  ) return "changing";
-  return state === "active" ? "active" : "ended";
-}
+/** For how long systemd may explain that a daemon has no process. */
+const EXPLANATION_MS = 3000;
+/** systemd does not wait for the script of a simple service with RemainAfterExit=, so its start seems to end early. */
+const SCRIPT_MS = 5000;
 
 /** A unit serves during a reload, and until its restart begins. */
-function isRestarting(unit: UnitProperties): boolean {
-  return unitCondition(unit) === "changing" &&
-    !["active", "reloading", "refreshing"].includes(unit.ActiveState ?? "");
+function isRestarting({ state }: StartedUnit): boolean {
+  return unitCondition(state) === "changing" &&
+    !["active", "reloading", "refreshing"].includes(state.ActiveState!);
 }
 
-export class UnitMonitor {
-  readonly #units: readonly string[];
-  readonly #evidence: ServiceEvidence;
-  /** For a restart or reload. */
-  readonly #limitMs: () => number;
-  #known: readonly UnitProperties[] = [];
-  /** The start of a restart or reload after which no health check has passed. */
-  #changedAt: number | undefined;
+export class UnitMonitor implements OutsideChanges {
+  readonly latest = new LatestValue({ isInProgress: false });
+  readonly #units: readonly StartedUnit[];
+  readonly #options: MonitorOptions;
 
-  /** `evidence` fails during a restart, which is an outage although the program does not end. */
-  constructor(
-    units: readonly string[],
-    { limitMs, evidence }: { limitMs: () => number; evidence: ServiceEvidence },
-  ) {
+  constructor(units: readonly StartedUnit[], options: MonitorOptions) {
     this.#units = units;
-    this.#evidence = evidence;
-    evidence.record({ hasPassed: true, at: monotonicNow() });
-    this.#limitMs = limitMs;
+    this.#options = options;
+    options.evidence?.record({ hasPassed: true, at: monotonicNow() });
   }
 
-  /** The units that systemd is restarting, reloading or stopping. */
-  get changing(): string[] {
-    return this.#units.filter((_, index) => unitCondition(this.#known[index] ?? {}) === "changing");
+  /** The part of an operator's restart that is in progress. */
+  get step(): UnitStep | undefined {
+    const unit = this.#units.find(({ state }) => state.ActiveState!.endsWith("activating"));
+    const kind = unit?.state.ActiveState === "activating" ? "starting" : "stopping";
+    return unit && { unit: unit.name, kind, forMs: Math.round(monotonicNow() - unit.since) };
   }
 
   /** Returns the first unit that has ended. Rejects only with the signal's reason. */
   async untilFailure(signal: AbortSignal): Promise<UnitFailure> {
-    let [seen, askedAt, settledAt] = ["", 0, monotonicNow()];
-    for (;; await delay(POLL_MS, { signal })) {
+    let seen = "";
+    let askedAt = -Infinity;
+    let empty: StartedUnit[] = [];
+    for (;; await delay(untilTickMs(POLL_MS), { signal })) {
       const [traces, now] = [this.#traces(), monotonicNow()];
-      if (traces === seen && !this.#known.some(isRestarting)) {
-        this.#evidence.record({ hasPassed: true, at: now });
+      if (traces === undefined) continue;
+      const isSame = traces.join() === seen;
+      const isQuiet = isSame && empty.length === 0;
+      if (isQuiet && !this.#units.some(isRestarting)) {
+        this.#options.evidence?.record({ hasPassed: true, at: now });
       }
-      if (this.changing.length === 0) {
-        settledAt = now;
-        if (traces === seen && now - askedAt < QUERY_INTERVAL_MS) continue;
-      }
+      if (isQuiet && !this.latest.value.isInProgress && now - askedAt < QUERY_INTERVAL_MS) continue;
       // The kernel can be ahead of systemd, so a change leads to two queries.
-      askedAt = traces === seen ? now : 0;
-      seen = traces;
-      await this.#query(signal);
-      const index = this.#known.findIndex((one) => unitCondition(one) === "ended");
-      const unit = this.#units[index] ?? this.changing[0];
-      if (index >= 0) {
-        const { Result: result } = this.#known[index]!;
-        return {
-          unit: unit!,
-          error: `${unit} has ${result === "success" ? "stopped" : `failed (${result})`}`,
-        };
-      }
-      if (unit && now - settledAt > this.#limitMs()) {
-        return { unit, error: `${unit} has not restarted within stop-timeout and ready-timeout` };
-      }
-    }
-  }
-
-  /** Runs a health check, and repeats it while a restart or reload explains its failure. */
-  async check(attempt: () => Promise<void>, signal: AbortSignal): Promise<void> {
-    for (;; await delay(5 * POLL_MS, { signal })) {
-      try {
-        await attempt();
-        if (this.changing.length === 0) this.#changedAt = undefined;
-        return;
-      } catch (error) {
-        await this.#query(signal);
-        if (monotonicNow() - (this.#changedAt ?? -Infinity) > this.#limitMs()) throw error;
+      askedAt = isSame ? now : -Infinity;
+      seen = traces.join();
+      const wasEmpty = empty;
+      const isGone = (unit: StartedUnit, index: number): boolean =>
+        !traces[index] && this.#hasLostProcesses(unit);
+      await this.refresh(signal, this.#units.some(isGone) ? EXPLANATION_MS : QUERY_TIMEOUT_MS);
+      empty = this.#units.filter(isGone);
+      for (const unit of this.#units) {
+        const fact = this.#failureOf(unit) ??
+          (empty.includes(unit) && wasEmpty.includes(unit) && "has no process left");
+        if (fact) return { unit: unit.name, error: `${unit.name} ${fact}` };
       }
     }
   }
 
   /** A systemd that does not answer, as during its own upgrade, is no reason to stop the service. */
-  async #query(signal: AbortSignal): Promise<void> {
-    const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
+  async refresh(signal: AbortSignal, timeoutMs = QUERY_TIMEOUT_MS): Promise<void> {
+    const { host: { system }, evidence } = this.#options;
     const found = await abandonAfter(
-      (signal) => showUnits(this.#units, { names: PROPERTIES, signal }),
-      limit,
+      (signal) =>
+        showUnits(this.#units.map(({ name }) => name), { names: STATE, run: system.run, signal }),
+      { act: "Asking systemd", timeoutMs, signal },
     ).catch(() => signal.throwIfAborted());
     if (!found) return;
-    const isRestarted = this.#known.some((old, index) =>
-      old.InvocationID !== found[index]?.InvocationID
+    const restarted = this.#units.filter((unit, index) => this.#update(unit, found[index]!));
+    // The health check itself starts a service that has a socket, and its clients wait meanwhile.
+    const isOutage = [...restarted, ...this.#units.filter(isRestarting)].some((unit) =>
+      !this.#isTriggered(unit)
     );
-    this.#known = found;
-    if (isRestarted || found.some(isRestarting)) {
-      this.#evidence.record({ hasPassed: false, at: monotonicNow() });
+    if (isOutage) evidence?.record({ hasPassed: false, at: monotonicNow() });
+    const isInProgress = found.some((state) => unitCondition(state) === "changing");
+    if (isInProgress !== this.latest.value.isInProgress || isOutage && !isInProgress) {
+      this.latest.set({ isInProgress });
     }
-    if (isRestarted || this.changing.length > 0) this.#changedAt ??= monotonicNow();
   }
 
-  #traces(): string {
+  /** Returns whether the unit was restarted. */
+  #update(unit: StartedUnit, state: UnitProperties): boolean {
+    const { InvocationID = state.InvocationID, ActiveState, Job } = unit.state;
+    const isRestarted = InvocationID !== state.InvocationID;
+    if (isRestarted || ActiveState !== state.ActiveState || Boolean(Job) !== Boolean(state.Job)) {
+      unit.since = monotonicNow();
+    }
+    unit.state = state;
+    return isRestarted;
+  }
+
+  #failureOf(unit: StartedUnit): string | undefined {
+    const { name, state, since } = unit;
+    const condition = unitCondition(state);
+    if (condition === "active") return undefined;
+    if (condition === "ended") {
+      if (state.Result !== "success") return `has failed (${state.Result})`;
+      return this.#isTriggered(unit) ? undefined : "has stopped";
+    }
+    const { startMs, stopMs } = this.#options.limits();
+    const isStopping = state.ActiveState === "deactivating";
+    const isWorking = ({ state }: StartedUnit): boolean => state.ActiveState!.endsWith("ing");
+    // Its job waits for another unit, which has its own time.
+    if (!isWorking(unit) && this.#units.some(isWorking)) return undefined;
+    const ownMs = isLimitedBySystemd({ ...this.#options.host.units.get(name), ...state })
+      ? Infinity
+      : UNLIMITED_UNIT_MS;
+    const limitMs = isWorking(unit) ? (isStopping ? stopMs : startMs) ?? ownMs : ownMs;
+    return monotonicNow() - since > limitMs
+      ? `has not ${isStopping ? "stopped" : "restarted"} in time`
+      : undefined;
+  }
+
+  /** systemd takes the unit of an init script for active whatever happens to its daemon. */
+  #hasLostProcesses(unit: StartedUnit): boolean {
+    const { units, system } = this.#options.host;
+    const { Type, RemainAfterExit } = units.get(unit.name) ?? {};
+    if (typeOf(unit.name) !== "service" || Type === "oneshot" || this.#isTriggered(unit)) {
+      return false;
+    }
+    if (
+      !unit.hadProcesses || unitCondition(unit.state) !== "active" || system.hasProcesses(unit.name)
+    ) return false;
+    const isScript = RemainAfterExit === "yes" && ["simple", "exec", "idle"].includes(Type!);
+    if (isScript && monotonicNow() - unit.since < SCRIPT_MS) unit.hadProcesses = false;
+    return unit.hadProcesses;
+  }
+
+  #isTriggered({ name }: StartedUnit): boolean {
+    return triggersOf(name, this.#options.host).length > 0;
+  }
+
+  /** Whether the kernel shows each unit. */
+  #traces(): boolean[] | undefined {
+    const { system } = this.#options.host;
     try {
-      return this.#units.map((unit, index) => {
-        const pid = Number(this.#known[index]?.MainPID);
-        return pid > 0 ? readProcess(pid)?.isAlive : isPresent(unit);
-      }).join();
+      return this.#units.map(({ name, state, hadProcesses }) => {
+        if (isMount(name)) return system.isMounted(mountPointOf(name));
+        const pid = Number(state.MainPID);
+        return pid > 0 ? system.isAlive(pid) : hadProcesses && system.hasProcesses(name);
+      });
     } catch {
       // This process may be out of file descriptors for a moment.
-      return "";
+      return undefined;
     }
   }
 }

@@ -1,9 +1,9 @@
-import { TimeLimit } from "../../base/async/time_limit.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Cleanup, HookCall } from "../command_options.ts";
 import { cleanUpUnits, killUnits } from "../units/cleanup.ts";
-import { isMount } from "../units/presence.ts";
+import { HostUnits } from "../units/host_units.ts";
+import type { UnitSystem } from "../units/system.ts";
 import { runScript, type ScriptOptions } from "./script.ts";
 import {
   afterStopOf,
@@ -24,6 +24,9 @@ interface HookOptions extends Pick<ScriptOptions, "onSpawn" | "onExit" | "signal
 interface CleanUpOptions extends Pick<HookOptions, "logger" | "onSpawn"> {
   /** A guard makes the first attempt, and the lease has no time for a read that blocks. */
   isGuard?: boolean;
+  /** The leader cannot stay, so a listed disk may be freed by force. */
+  isForced?: boolean;
+  unitSystem?: UnitSystem;
 }
 
 /** Runs a hook with the privileges of this process; returns the problem, with the end of its output, if it fails. */
@@ -49,18 +52,25 @@ export async function runAfterStop(
 ): Promise<Remains | undefined> {
   const { afterStop } = workload;
   if (!afterStop?.units) return await runAfterStopHook(workload, options);
-  const { units, argv, timeoutMs } = afterStop;
+  const { units, argv, timeoutMs, sparesDiskUsers } = afterStop;
   const deadline = monotonicNow() + timeoutMs;
-  using limit = new TimeLimit({
-    ms: timeoutMs,
-    reason: new Error("after-stop-timeout has passed"),
-  });
-  let remains = await cleanUpUnits(units, limit.signal);
+  const leftMs = (): number => Math.max(1, Math.round(deadline - monotonicNow()));
+  const endUnits = (hasHook: boolean): Promise<Remains | undefined> =>
+    cleanUpUnits(new HostUnits(units, options.unitSystem), {
+      timeoutMs: leftMs(),
+      isForced: options.isForced && !sparesDiskUsers,
+      hasHook,
+      logger: options.logger,
+    });
+  let remains = await endUnits(argv !== undefined);
   if (argv !== undefined) {
-    const hook = { ...afterStop, timeoutMs: Math.max(1, Math.round(deadline - monotonicNow())) };
-    const failed = await runAfterStopHook({ ...workload, afterStop: hook }, options);
+    const failed = await runAfterStopHook({
+      ...workload,
+      afterStop: { ...afterStop, timeoutMs: leftMs() },
+    }, options);
     // The hook may have ended a container that kept a mount busy.
-    remains = remains && await cleanUpUnits(units, limit.signal) || failed;
+    if (remains && monotonicNow() < deadline) remains = await endUnits(false);
+    if (failed?.hasSurvivor || !remains) remains = failed;
   }
   if (remains) options.logger.error("the cleanup of the units failed", { reason: remains.reason });
   return remains;
@@ -74,17 +84,26 @@ async function runAfterStopHook(
   const hook = { ...afterStop, argv: afterStop.argv };
   const attempts = afterStopOf({ id });
   // An attempt that continues could later undo the work of the next before-start hook.
-  const killAttempts = (isSuspect?: Suspicion) =>
-    killWorkload(attempts, { isSuspect }).catch((error) =>
-      logger.warn("cannot kill a hook", { error })
+  const survivesKill = (isSuspect?: Suspicion): Promise<boolean | void> =>
+    killWorkload(attempts, { isSuspect }).then(
+      ({ killed, left }) => killed > 0 && left > 0,
+      (error) => logger.warn("cannot kill a hook", { error }),
     );
-  await killAttempts(isGuard ? () => false : suspicionOf({ id, cgroup }));
+  const surviving = { kind: "hook-failed", isUnderWay: true, hasSurvivor: true } as const;
+  // umount removes the mount point before it writes the data, so another attempt would find nothing to do.
+  if (await survivesKill(isGuard ? () => false : suspicionOf({ id, cgroup }))) {
+    return {
+      ...surviving,
+      reason: "an earlier attempt of the after-stop hook still waits in the kernel",
+    };
+  }
   let hasHookExited = false;
   const onExit = () => hasHookExited = true;
   const reason = await runHook("after-stop", hook, { ...attempts, logger, onSpawn, onExit });
   if (reason === undefined) return undefined;
-  await killAttempts();
-  return { kind: "hook-failed", reason, hasHookExited };
+  return await survivesKill()
+    ? { ...surviving, reason }
+    : { kind: "hook-failed", reason, hasHookExited };
 }
 
 /** Kills the processes of a workload and runs its hook; never rejects. `left` is undefined if the search failed. */
@@ -101,8 +120,9 @@ export async function cleanUpWorkload(
       return undefined;
     });
   // Before the search, which takes time. The cleanup below repeats this, and reports a failure.
-  if (workload.afterStop?.units) {
-    await Promise.try(killUnits, workload.afterStop.units).catch(() => {});
+  const { units } = workload.afterStop ?? {};
+  if (units) {
+    await Promise.try(() => killUnits(new HostUnits(units, options.unitSystem))).catch(() => {});
   }
   let left = await killAll();
   // Also if processes survive, because the hook may have the means to stop them.
@@ -116,8 +136,9 @@ export async function cleanUpWorkload(
 }
 
 /** Whether a cleanup has a part that no guard can enforce. */
-export function needsMoreThanKill({ argv, units = [] }: Partial<Cleanup> = {}): boolean {
-  return argv !== undefined || units.some(isMount);
+export function needsMoreThanKill({ argv, units }: Partial<Cleanup> = {}): boolean {
+  const members = units ? new HostUnits(units).members : [];
+  return argv !== undefined || members.some(({ kind }) => kind === "mount" || kind === "resource");
 }
 
 /**

@@ -45,6 +45,10 @@ export interface Remains {
   reason: string;
   /** The hook has failed with an exit code. After a timeout, the work that it has requested may continue. */
   hasHookExited?: boolean;
+  /** The kernel or systemd is known to hold something that waiting may release. */
+  isUnderWay?: boolean;
+  /** A process of the hook survives SIGKILL. The hook of another workload would not notice it. */
+  hasSurvivor?: boolean;
 }
 
 /** `left` is undefined if the search failed. */

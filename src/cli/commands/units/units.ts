@@ -23,6 +23,7 @@ import { unitNeeds } from "../../../hosts/units/needs.ts";
 import { recordRetirement } from "../../../hosts/maintenance.ts";
 import { isServing } from "../../../hosts/zookeeper_users.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
+import type { UnitFacts } from "../../../supervisor/units/checks/facts.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
@@ -69,6 +70,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   const needs = await unitNeeds(loaded, settings);
   const masters = needs.filter(({ kind }) => kind === "standalonesession");
   const units = masters.length > 0 ? configuration.jobmanager.command?.units : undefined;
+  let facts: UnitFacts | undefined;
   if (units) {
     if (options.includes("--user")) {
       throw new UsageError("masterd.jobmanager.units needs system units; omit --user");
@@ -82,7 +84,10 @@ async function installHere(options: readonly string[], caller: CommandContext): 
     const code = await runOperation(
       context,
       configuration,
-      (operation) => requireSafeUnits(configuration, { ...operation, hosts }).then(() => EXIT_OK),
+      async (operation) => {
+        ({ facts } = await requireSafeUnits(configuration, { ...operation, hosts }));
+        return EXIT_OK;
+      },
     );
     if (code !== EXIT_OK) return code;
   }
@@ -92,7 +97,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   if (starts) printWarnings(misspellingWarnings(loaded.given), context);
   if (restarts) await stopFormerWorkers(needs, settings);
   await installUnits(needs, { ...settings, options: units ? [...options, "--as-root"] : options });
-  const hasProtected = units !== undefined && await protectProgramUnits(units, settings);
+  const hasProtected = facts !== undefined && await protectProgramUnits(facts, settings);
   return await runOperation(context, configuration, async (operation) => {
     const servers = needs.some(({ kind }) => kind === "zookeeper")
       ? await configuredServers(settings)

@@ -1,8 +1,7 @@
 import assert from "node:assert/strict";
 import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
-import { mountPointOf } from "../../../../src/supervisor/units/presence.ts";
-import { parseUnitProperties } from "../../../../src/supervisor/units/systemctl.ts";
-import { unitCondition } from "../../../../src/supervisor/units/unit_monitor.ts";
+import { mountPointOf } from "../../../../src/supervisor/units/unit_name.ts";
+import { parseUnitProperties, unitCondition } from "../../../../src/supervisor/units/systemctl.ts";
 import { load } from "../../../support/conf_dir.ts";
 
 const KEY = "masterd.jobmanager.units";

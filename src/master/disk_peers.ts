@@ -1,0 +1,60 @@
+/** Asks the other masters which listed disks they have, without waiting for a host that is gone. */
+
+import type { WebClient } from "../api/client/web_client.ts";
+import { aborted } from "../base/async/abortable.ts";
+import { delay } from "../base/async/delay.ts";
+import { runTogether } from "../base/async/run_together.ts";
+import { type HostPort, readHostPort } from "../config/values/host_port.ts";
+import { type MasterStatus, requestStatus } from "../diagnosis/collect/master_status.ts";
+import { connect } from "../net/connect.ts";
+import type { DiskPeers } from "../supervisor/units/disk_holders.ts";
+
+/** Hosts that share a disk are close, and a kernel accepts or refuses a connection however busy its daemon is. */
+const CONNECT_STEPS_MS = [40, 5, 5];
+
+export function diskPeers(
+  others: DiskPeers["others"],
+  { web, clusterId, startedAt }: { startedAt: Date; web: WebClient; clusterId: string },
+): DiskPeers {
+  return {
+    others,
+    async ask(name, { isExpected, signal }) {
+      const master = readHostPort(name);
+      let status: MasterStatus | undefined;
+      await runTogether([
+        async (
+          signal,
+        ) => ({ status } = await requestStatus(master, { web, maxWorkers: 0, signal })),
+        async (signal) =>
+          (isExpected || !web.isDirect(master) || await hostAnswers(master, signal)) &&
+          aborted(signal),
+      ], signal);
+      if (status?.clusterId !== clusterId) throw new Error(`${name} does not answer`);
+      // conf/masters may have another name for this master.
+      const isOwn = status.node.pid === Deno.pid &&
+        status.node.startedAt === startedAt.toISOString();
+      return isOwn ? [] : status.heldDisks ?? [];
+    },
+  };
+}
+
+async function hostAnswers(
+  { host: hostname, port }: HostPort,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let hasAnswered = false;
+  await runTogether([
+    async (signal) => {
+      await connect({ hostname, port }, { signal }).then(
+        (tcp) => tcp.close(),
+        () => signal.throwIfAborted(),
+      );
+      hasAnswered = true;
+    },
+    // In steps, because after a stall of this process, a timeout is noticed before the connection.
+    async (signal) => {
+      for (const ms of CONNECT_STEPS_MS) await delay(ms, { signal });
+    },
+  ], signal);
+  return hasAnswered;
+}

@@ -1,0 +1,52 @@
+#!/bin/sh
+# Prints what `systemctl show` lacks, in blocks of properties: one for the host, and one for each listed or protected
+# unit. It changes nothing.
+# Arguments: CONF_DIR DROP_IN OWNER_PREFIX UNIT...
+conf=$1 drop_in=$2 prefix=$3
+shift 3
+echo
+echo "Host=yes"
+[ -d /run/systemd/system ] || exit 0
+for file in /sys/fs/cgroup/init.scope/cgroup.kill /sys/fs/cgroup/unified/init.scope/cgroup.kill; do
+  [ ! -e "${file}" ] || echo "CanKill=yes"
+done
+if [ "$(id -u)" = 0 ] || sudo -n -k true 2>/dev/null; then echo "HasRoot=yes"; fi
+
+# The property Options has those of the kernel while the unit is mounted.
+has_noauto() { systemctl cat -- "$1" 2>/dev/null | grep -q '^Options=.*\bnoauto\b'; }
+path_of() { systemd-escape --unescape --path -- "${1%.mount}"; }
+
+# systemd knows nothing of a dependent unit that it has not loaded, such as one that cron starts.
+for unit; do
+  printf '%s\n' "${unit}"
+  case ${unit} in *.mount) path_of "${unit}" ;; esac
+done | grep -rlsF -f - /etc/systemd/system /run/systemd/system /run/systemd/generator* /usr/local/lib/systemd/system \
+  /usr/lib/systemd/system /lib/systemd/system | sed 's,\.d/[^/]*$,,; s,.*/,Mentions=,'
+
+for file in /etc/systemd/system/*.d/"${drop_in}"; do
+  [ -e "${file}" ] || continue
+  unit=${file%.d/*} && unit=${unit##*/}
+  owner=$(sed -n "s/^${prefix}//p" "${file}")
+  printf '\nName=%s\nOwner=%s\n' "${unit}" "${owner}"
+  # shellcheck disable=SC3013 # dash has -ef, too
+  [ "${owner}" -ef "${conf}" ] || continue
+  echo "IsOwn=yes"
+  sed '/^#/d; s/^/DropIn=/' "${file}"
+done
+
+for unit; do
+  printf '\nName=%s\n' "${unit}"
+  case ${unit} in *.mount)
+    if has_noauto "${unit}"; then echo "NoAuto=yes"; fi
+    echo "Automount=$(systemctl show --value -p LoadState -- "${unit%.mount}.automount")"
+    # The next boot applies an edit that systemd has not read yet.
+    echo "FstabOptions=$(findmnt --fstab --nocanonicalize --noheadings --first-only -o OPTIONS --mountpoint "$(path_of "${unit}")")"
+    ;;
+  esac
+  grep -lsE '^[[:space:]]*Condition[A-Za-z]+[[:space:]]*=[[:space:]]*$' "/etc/systemd/system/${unit}.d"/*.conf \
+    "/run/systemd/system/${unit}.d"/*.conf "/usr/lib/systemd/system/${unit}.d"/*.conf | sed 's/^/ResetsConditions=/'
+  printf 'NoAutoMounts='
+  systemctl list-dependencies --all --plain --full -- "${unit}" | grep -o '[^ ]*\.mount$' | sort -u |
+    while TMOUT=0 read -r mount; do if has_noauto "${mount}"; then printf '%s ' "${mount}"; fi; done
+  echo
+done

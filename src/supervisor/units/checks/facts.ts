@@ -1,0 +1,49 @@
+/** Collects what the checks need to know about the units of one host, for setup and for a running master. */
+
+import { withoutComments } from "../../launch/shell.ts";
+import { DROP_IN, OWNER_PREFIX } from "../drop_in.ts";
+import { type Survey, surveyUnits } from "../members.ts";
+import { namedUnits, parseUnitProperties, type Run, type UnitProperties } from "../systemctl.ts";
+import script from "./facts.sh" with { type: "text" };
+
+/** `units` also has those that this cluster protects, and the properties of facts.sh. */
+export interface UnitFacts extends Survey {
+  host: UnitProperties;
+}
+
+/** Not a template, and not the backup of an editor. */
+const UNIT_FILE = /^[\w\\][\w:.@\\-]*(?<!@)\.(?:service|socket|timer|path|target|mount)$/;
+
+export async function readUnitFacts(
+  listed: readonly string[],
+  { confDir, run, signal }: { confDir: string; run: Run; signal: AbortSignal },
+): Promise<UnitFacts> {
+  const argv = [
+    "bash",
+    "-pc",
+    withoutComments(script),
+    "masterd-units",
+    confDir,
+    DROP_IN,
+    OWNER_PREFIX,
+    ...listed,
+  ];
+  const blocks = parseUnitProperties(await run(argv, signal));
+  const host = blocks.find(({ Host }) => Host) ?? {};
+  const suspects = [
+    ...blocks.filter(({ IsOwn }) => IsOwn).map(({ Name }) => Name!),
+    ...namedUnits(host.Mentions).filter((name) => UNIT_FILE.test(name)),
+    ...listed.map((name) => name.replace(/\.service$/, ".socket")),
+  ];
+  if (!host.CanKill || suspects.length === 0) {
+    return { host, members: [], units: new Map(), vital: new Map() };
+  }
+  const survey = await surveyUnits(listed, { suspects, run, signal });
+  const withFacts = (name: string, unit: UnitProperties): UnitProperties =>
+    Object.assign({ Name: name }, unit, ...blocks.filter(({ Name }) => Name === name));
+  return {
+    ...survey,
+    host,
+    units: new Map([...survey.units].map(([name, unit]) => [name, withFacts(name, unit)])),
+  };
+}

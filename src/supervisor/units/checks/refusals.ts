@@ -1,0 +1,206 @@
+/** Decides from what systemd shows whether the units of the program can fail over safely. */
+
+import { basename } from "node:path";
+import { quoted } from "../../../base/text/shell_word.ts";
+import type { Argv } from "../../command_options.ts";
+import { DROP_IN, dropInPath, protectableMembers } from "../drop_in.ts";
+import { isDiskCheck, isListed, type Member } from "../members.ts";
+import { isUnitStopped, namedUnits, type UnitProperties } from "../systemctl.ts";
+import { isMount, isVital, mountPointOf } from "../unit_name.ts";
+import type { UnitFacts } from "./facts.ts";
+
+export interface UnitPlan {
+  units: readonly string[];
+  afterStop?: Argv;
+  savedPaths: readonly string[];
+  /** `init` was told neither to use a watchdog nor to do without. */
+  lacksWatchdogChoice?: boolean;
+}
+
+export interface Refusal {
+  unit: string;
+  /** Continues a sentence that begins with the unit, and says what to do. */
+  detail: string;
+  /** The host already runs this list, which an earlier version has accepted. Setup then only warns. */
+  isTolerated?: boolean;
+}
+
+const CONTAINER_CLIENT =
+  /[/= ](docker|docker-compose|podman|podman-compose|nerdctl|ctr|machinectl|systemd-run) /;
+const IN_OWN_CGROUP = /\bpodman .*--cgroups[= ](?:split|disabled)\b/;
+const HOOK_KEY = "(masterd.jobmanager.after-stop)";
+
+export function hostRefusal({ host }: UnitFacts): string | undefined {
+  if (!host.CanKill) {
+    return "units need systemd, cgroup v2 and Linux 5.14; run the program with --command instead";
+  }
+  if (!host.HasRoot) return "units need root; log in as root, or allow sudo without a password";
+}
+
+export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {
+  return protectableMembers(facts).flatMap((member): Refusal[] => {
+    const { name, anchor } = member;
+    const unit = facts.units.get(name)!;
+    const isTolerated = Boolean(facts.units.get(anchor)!.IsOwn);
+    const strict = isListed(member) &&
+      (ofIdentity(unit) ??
+        (isMount(name) ? ofMount(unit, plan) : ofService(unit, { ...plan, member })) ??
+        ofDependencies(unit, plan));
+    if (strict) return [{ unit: name, detail: strict }];
+    const detail = ofVitalUnits(name, facts) ?? ofIdentity(unit) ?? ofContainers(unit, plan) ??
+      ofControl(unit, member) ??
+      (isTolerated ? undefined : ofNewUnit(unit, member));
+    if (detail === undefined) return [];
+    return [{
+      unit: name,
+      detail: isListed(member) ? detail : `belongs to ${anchor}, and ${detail}`,
+      isTolerated,
+    }];
+  });
+}
+
+function ofVitalUnits(name: string, { vital }: UnitFacts): string | undefined {
+  if (isVital(name)) return "must run on every host; remove it from the list";
+  const [dependent] = [...vital].find(([, anchor]) => anchor === name) ?? [];
+  return dependent &&
+    `is needed by ${dependent}, which masterd never stops; remove that dependency, which systemctl list-dependencies --reverse --all ${
+      quoted(name)
+    } shows`;
+}
+
+/** systemd can skip ExecStop= after the client was killed, and a stop that waits for a container outlasts the lease. */
+function ofContainers(
+  { ExecStart = "" }: UnitProperties,
+  { afterStop }: UnitPlan,
+): string | undefined {
+  const command = ExecStart.split("\n").find((line) =>
+    CONTAINER_CLIENT.test(line) && !IN_OWN_CGROUP.test(line)
+  );
+  if (command === undefined) return undefined;
+  const client = CONTAINER_CLIENT.exec(command)![1]!;
+  const engine = /docker|podman|nerdctl/.exec(client)?.[0];
+  const onlyStopsUnit = afterStop && basename(afterStop[0]) === "systemctl" &&
+    afterStop.includes("stop");
+  if (afterStop && !(engine && onlyStopsUnit)) return undefined;
+  if (!engine) {
+    return `uses ${client}, so its work can outlive its cgroup; end that work with --after-stop COMMAND ${HOOK_KEY}`;
+  }
+  const container = /--name[= ]([\w.-]+)(?= )/.exec(command)?.[1] ?? "NAME";
+  const compose = /\b(?:docker|podman|nerdctl)[ -]compose\b/.exec(command)?.[0];
+  const hook = compose
+    ? `${compose} -f FILE down --timeout 0`
+    : `${engine} rm --force ${engine === "podman" ? "--ignore --time 0 " : ""}${container}`;
+  return `uses ${client}, so its containers can outlive its cgroup and systemctl stop; kill them with --after-stop '${hook}' ${HOOK_KEY}` +
+    (engine === "podman" ? ", or run them with --cgroups=split" : "");
+}
+
+/** Whether masterd alone decides when the unit runs. */
+function ofControl(unit: UnitProperties, member: Member): string | undefined {
+  const { RefuseManualStop, ResetsConditions = "", FstabOptions } = unit;
+  const later = ResetsConditions.split("\n").find((path) => basename(path) > DROP_IN);
+  if (later) {
+    return `has its conditions reset by ${later}, so it can start on a standby; rename that file to sort before ${DROP_IN}`;
+  }
+  if (RefuseManualStop === "yes" && (isListed(member) || member.kind !== "daemon")) {
+    return `has RefuseManualStop=; turn that off with systemctl edit ${quoted(member.name)}`;
+  }
+  if (
+    FstabOptions &&
+    (!/\bnoauto\b/.test(FstabOptions) || FstabOptions.includes("x-systemd.automount"))
+  ) {
+    return "would be mounted at the next boot; give it noauto and no x-systemd.automount in /etc/fstab";
+  }
+}
+
+function ofIdentity({ Name, Id, LoadState, Owner, IsOwn }: UnitProperties): string | undefined {
+  if (LoadState === "masked") return `is masked; run systemctl unmask ${quoted(Name!)}`;
+  if (LoadState !== "loaded") {
+    return `is missing or invalid; ${
+      isMount(Name!) ? "add it to /etc/fstab with noauto" : "install it"
+    }, and run systemctl daemon-reload`;
+  }
+  if (Id !== Name) return `is an alias; list ${Id} instead`;
+  if (Owner && !IsOwn) {
+    return `is listed by the cluster of ${Owner}; remove it there, or delete ${
+      dropInPath(Name!)
+    } if that cluster is gone`;
+  }
+}
+
+function ofService(
+  unit: UnitProperties,
+  { afterStop, member }: UnitPlan & { member: Member },
+): string | undefined {
+  const { Type, RemainAfterExit, ExecStart = "", PAMName, ConsistsOf, Wants, Requires } = unit;
+  const doesNothing = !ExecStart ||
+    ExecStart.split("\n").every((line) => /path=\S*\btrue /.test(line));
+  const parts = namedUnits(ConsistsOf, Wants, Requires).filter((name) => name.endsWith(".service"));
+  if (Type === "oneshot" && doesNothing && member.kind !== "resource" && parts.length > 0) {
+    return `only groups other units; list its parts instead: ${parts.join(" ")}`;
+  }
+  if (Type === "oneshot" && RemainAfterExit !== "yes") {
+    return "exits after its start; list its timer instead, or run it from masterd.jobmanager.before-start";
+  }
+  // Containers have a refusal of their own.
+  const remains = RemainAfterExit === "yes" && member.kind !== "resource" &&
+    !CONTAINER_CLIENT.test(ExecStart);
+  const cause = remains ? "RemainAfterExit=" : PAMName && "PAMName=";
+  if (cause && !afterStop) {
+    const means = remains && Type === "oneshot" ? "ExecStop=, or with " : "";
+    return `uses ${cause}, so its work can outlive its cgroup; end that work with ${means}--after-stop COMMAND ${HOOK_KEY}`;
+  }
+}
+
+function ofMount(
+  unit: UnitProperties,
+  { savedPaths, lacksWatchdogChoice }: UnitPlan,
+): string | undefined {
+  const { Name, NoAuto, Automount, LazyUnmount, What = "", Options = "" } = unit;
+  const reload = "and run systemctl daemon-reload";
+  if (Automount === "loaded") {
+    return `has an automount; remove x-systemd.automount or that unit, ${reload}`;
+  }
+  if (!NoAuto) return `lacks the option noauto; add it, ${reload}`;
+  if (LazyUnmount === "yes") {
+    return `has LazyUnmount=, which hides a file system that is in use; remove it, ${reload}`;
+  }
+  const saved = savedPaths.find((path) => `${path}/`.startsWith(`${mountPointOf(Name!)}/`));
+  if (saved) {
+    return `is not mounted when ${saved} is saved and restored; remove that path from masterd.jobmanager.files`;
+  }
+  if (lacksWatchdogChoice && (/^(?:\/dev\/|[A-Z]+=)/.test(What) || /\bloop\b/.test(Options))) {
+    return "mounts a block device, which a second mount destroys; add --watchdog (without a device, run modprobe softdog), or accept that risk with --no-watchdog";
+  }
+}
+
+function ofDependencies(
+  { Name, NoAutoMounts, Requires, BindsTo, After, Triggers }: UnitProperties,
+  { units }: UnitPlan,
+): string | undefined {
+  // systemd starts the dependencies of a unit before it tests the condition.
+  const unlisted = namedUnits(NoAutoMounts).find((name) => !units.includes(name));
+  const later = namedUnits(Requires, BindsTo).find((name) =>
+    units.indexOf(name) > units.indexOf(Name!)
+  );
+  if (unlisted ?? later) return `requires ${unlisted ?? later}; list that before it`;
+  const service = namedUnits(Triggers).find((name) =>
+    units.slice(0, units.indexOf(Name!)).includes(name)
+  );
+  if (service && Name!.endsWith(".socket")) {
+    return `cannot start after ${service}; list it before that`;
+  }
+  const target = namedUnits(After).find((name) => /^(?:multi-user|graphical)\.target$/.test(name));
+  if (target) {
+    return `has After=${target}, so a shutdown cannot stop the master first; remove that line with systemctl edit --full ${
+      quoted(Name!)
+    }`;
+  }
+}
+
+function ofNewUnit(unit: UnitProperties, member: Member): string | undefined {
+  if (unit.IsOwn || isDiskCheck(member.name)) return undefined;
+  if (isListed(member) && unit.UnitFileState === "enabled") {
+    return `is enabled; run systemctl disable --now ${quoted(unit.Name!)}`;
+  }
+  if (!isUnitStopped(unit)) return `is running; run systemctl stop ${quoted(unit.Name!)}`;
+}

@@ -1,0 +1,202 @@
+/** Repeats the checks of the setup while a master runs, because units and fstab can be edited at any time. */
+
+import { abandonAfter } from "../../../base/async/abortable.ts";
+import { delay } from "../../../base/async/delay.ts";
+import { monotonicNow } from "../../../base/clock.ts";
+import { describeError } from "../../../base/log/logger.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
+import { fileVersion } from "../../../os/files.ts";
+import { CommandStartError } from "../../command_state.ts";
+import { type Holdings, holdsNothing } from "../../holdings.ts";
+import { withoutComments } from "../../launch/shell.ts";
+import { protectableMembers, protectionText, UNIT_DIRECTORY } from "../drop_in.ts";
+import type { HostUnits } from "../host_units.ts";
+import { QUERY_TIMEOUT_MS } from "../jobs.ts";
+import { isDiskCheck, isListed } from "../members.ts";
+import { namedUnits, unitCondition } from "../systemctl.ts";
+import type { StartedUnit } from "../unit_monitor.ts";
+import { typeOf } from "../unit_name.ts";
+import type { UnitProblem } from "../unit_status.ts";
+import { readUnitFacts } from "./facts.ts";
+import { type UnitPlan, unitRefusals } from "./refusals.ts";
+
+export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "savedPaths"> {
+  confDir: string;
+}
+
+export interface Obstacle {
+  reason: string;
+  advice: string;
+}
+
+/** Outlasts a slow reload of systemd. */
+const PATIENCE_MS = 60_000;
+const RETRY_MS = 200;
+/** The checks start many processes. They run this rarely, unless a file has changed. */
+const REVIEW_INTERVAL_MS = 3_600_000;
+const PLACES = ["/etc/fstab", UNIT_DIRECTORY, "/usr/lib/systemd/system", "/run/systemd/generator"];
+
+export class UnitWatch {
+  readonly #host: HostUnits;
+  readonly #options: WatchedSetup & { holdings: () => Holdings };
+  #review: { version: string; at: number; problems: UnitProblem[] } | undefined;
+  /** The units that systemd had called active. That says nothing once the holdings have another run. */
+  #active: { names: string[]; run: Holdings["run"] } | undefined;
+
+  constructor(host: HostUnits, options: WatchedSetup & { holdings: () => Holdings }) {
+    this.#host = host;
+    this.#options = options;
+  }
+
+  /** For a unit that this master has not started. The kernel cannot tell a stop action from its daemon. */
+  isActive(name: string): boolean {
+    const member = this.#host.member(name);
+    const { kind, hasStopAction } = member;
+    if (kind === "mount" || kind === "daemon" && !hasStopAction) {
+      return this.#host.isPresent(member);
+    }
+    const { run } = this.#options.holdings();
+    return run.kind !== "active" && this.#active?.run === run && this.#active.names.includes(name);
+  }
+
+  problems(started: readonly StartedUnit[]): UnitProblem[] {
+    const { members, units, system } = this.#host;
+    const problems = [...this.#review?.problems ?? []];
+    const isIdle = holdsNothing(this.#options.holdings());
+    for (
+      const member of members.filter(({ name }) => typeOf(name) === "service" && !isDiskCheck(name))
+    ) {
+      const { name: unit, anchor } = member;
+      if (isIdle && !isListed(member) && this.isActive(unit)) {
+        problems.push({ kind: "stray", unit, detail: `depends on ${anchor}` });
+      }
+      const pid = Number(
+        (started.find(({ name }) => name === unit)?.state ?? units.get(unit))?.MainPID,
+      );
+      const cgroup = pid > 0 ? system.cgroupOf(pid) : undefined;
+      if (
+        cgroup === undefined ||
+        cgroup.split("/").some((name) => name === unit || name === `_${unit}`)
+      ) continue;
+      problems.push({
+        kind: "escaped",
+        unit,
+        detail: `has its main process (PID ${pid}) outside its cgroup, in ${cgroup}`,
+      });
+    }
+    return problems;
+  }
+
+  /** Updates the members before a start. Rejects with a CommandStartError or the signal's reason. */
+  async requireStartable(signal: AbortSignal): Promise<void> {
+    let lastError: unknown;
+    const survey = async (signal: AbortSignal): Promise<string | undefined> => {
+      for (;; await delay(RETRY_MS, { signal })) {
+        try {
+          return await this.#survey(signal);
+        } catch (error) {
+          lastError = error;
+        }
+      }
+    };
+    const problem = await abandonAfter(survey, {
+      act: "Asking systemd",
+      timeoutMs: PATIENCE_MS,
+      signal,
+    }).then(
+      (reason) => reason && `${reason}; run masterd install-units`,
+      (error) => `cannot read the units: ${describeError(lastError ?? error)}`,
+    );
+    signal.throwIfAborted();
+    if (problem) throw new CommandStartError(problem, { problem: "command", isPermanent: true });
+  }
+
+  /** Call this regularly. Returns why the units could not start, and rejects if systemd does not answer. */
+  async check(signal: AbortSignal): Promise<Obstacle | undefined> {
+    const { run } = this.#options.holdings();
+    const isFirst = this.#active === undefined;
+    const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
+    const reason = await abandonAfter((signal) => this.#survey(signal), limit);
+    if (reason) return { reason, advice: "Run `masterd install-units`" };
+    const { listed, units } = this.#host;
+    this.#active = {
+      run,
+      names: [...units.keys()].filter((name) => unitCondition(units.get(name)!) === "active"),
+    };
+    const unit = listed.find((name) => units.get(name)!.LoadState !== "loaded");
+    if (unit !== undefined) {
+      return units.get(unit)!.LoadState === "masked"
+        ? { reason: `${unit} is masked`, advice: `Run \`systemctl unmask ${quoted(unit)}\` there` }
+        : {
+          reason: `${unit} is missing or invalid`,
+          advice: "Install or repair it there, and run `systemctl daemon-reload`",
+        };
+    }
+    // A daemon that has just started may have to take over.
+    if (!isFirst) {
+      await abandonAfter((signal) => this.#reviewChanges(signal), {
+        ...limit,
+        timeoutMs: PATIENCE_MS,
+      });
+    }
+  }
+
+  /** Returns why this master must not start the units. */
+  async #survey(signal: AbortSignal): Promise<string | undefined> {
+    const host = this.#host;
+    if (host.system.ownUnit() === undefined || !host.system.canKill()) {
+      return "it needs a system unit, root and cgroup v2 to run units";
+    }
+    const suspects = await host.system.protectedUnits();
+    await host.survey({ suspects, signal });
+    host.gates.writeMembers(host.members);
+    const unprotected = host.listed.find((name) => !suspects.includes(name));
+    return unprotected && `${unprotected} lacks the drop-in file of masterd`;
+  }
+
+  async #reviewChanges(signal: AbortSignal): Promise<void> {
+    const [version, at] = [await this.#version(), monotonicNow()];
+    if (version === this.#review?.version && at - this.#review.at < REVIEW_INTERVAL_MS) return;
+    const { listed, system } = this.#host;
+    const { confDir } = this.#options;
+    const facts = await readUnitFacts(listed, { confDir, run: system.run, signal });
+    const problems = unitRefusals(facts, { ...this.#options, units: listed })
+      .map(({ unit, detail }): UnitProblem => ({ kind: "unsafe", unit, detail }));
+    for (const member of protectableMembers(facts)) {
+      const { name: unit, anchor } = member;
+      const { Owner, IsOwn, DropIn } = facts.units.get(unit)!;
+      const wanted = withoutComments(
+        protectionText(member, { confDir, master: system.ownUnit()! }),
+      );
+      if (!Owner) {
+        problems.push({
+          kind: "unprotected",
+          unit,
+          detail: `belongs to ${anchor}, but can start on a standby`,
+        });
+      } else if (IsOwn && `${DropIn}\n` !== wanted) {
+        problems.push({ kind: "outdated", unit, detail: "has an outdated drop-in file" });
+      }
+    }
+    this.#review = { version, at, problems };
+  }
+
+  /** A text that changes with the definition of the members. */
+  async #version(): Promise<string> {
+    const { units, vital } = this.#host;
+    const members = protectableMembers(this.#host).map(({ name }) => units.get(name)!);
+    const parts = [
+      ...vital.keys(),
+      ...members.map(({ Id, NeedDaemonReload }) => `${Id} ${NeedDaemonReload}`),
+    ];
+    for (
+      const path of [
+        ...PLACES,
+        ...members.flatMap((unit) => namedUnits(unit.FragmentPath, unit.DropInPaths)),
+      ]
+    ) {
+      parts.push(fileVersion(await Deno.stat(path).catch(() => undefined)));
+    }
+    return parts.join();
+  }
+}

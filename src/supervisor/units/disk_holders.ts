@@ -1,0 +1,88 @@
+/** Keeps a new leader from touching a listed disk while the kernel of another master still has its file system. */
+
+import { delay } from "../../base/async/delay.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { HeldDisk } from "./unit_status.ts";
+
+export interface DiskPeers {
+  others(): readonly string[];
+  /** Rejects if the master is silent. Unless it `isExpected` to answer, that must be noticed almost immediately. */
+  ask(
+    master: string,
+    options: { isExpected: boolean; signal: AbortSignal },
+  ): Promise<readonly HeldDisk[]>;
+}
+
+const INTERVAL_MS = 200;
+/** A master that has had the disk is believed for this time, so that the restart of its daemon allows no second mount. */
+const MEMORY_MS = 10_000;
+
+export class DiskHolders {
+  readonly #peers: DiskPeers;
+  readonly #logger: Logger;
+  readonly #answers = new Map<string, { disks: readonly HeldDisk[]; at: number }>();
+  /** Set during a wait. */
+  #wait: { units: () => readonly string[]; isOverridden?: true } | undefined;
+
+  constructor(peers: DiskPeers, logger: Logger) {
+    this.#peers = peers;
+    this.#logger = logger;
+  }
+
+  get awaited(): (HeldDisk & { master: string })[] {
+    const units = this.#wait?.units() ?? [];
+    return [...this.#answers].flatMap(([master, { disks }]) =>
+      disks.filter(({ unit }) => units.includes(unit)).map((disk) => ({ ...disk, master }))
+    );
+  }
+
+  /** Ends the current wait, at the operator's risk. */
+  override(): void {
+    if (this.#wait && this.awaited.length > 0) this.#wait.isOverridden = true;
+  }
+
+  /** `survey` updates `units`. It overlaps with the first question, and has run at the end. */
+  async untilFree(
+    units: () => readonly string[],
+    { survey, signal }: { survey: () => Promise<void>; signal: AbortSignal },
+  ): Promise<void> {
+    const asking = units().length > 0 ? this.#askAll(signal) : undefined;
+    await survey().finally(() => asking);
+    if (units().length === 0) return;
+    await (asking ?? this.#askAll(signal));
+    signal.throwIfAborted();
+    this.#wait = { units };
+    try {
+      if (this.awaited.length === 0) return;
+      this.#logger.error("not starting the units: another master has the disk", {
+        ...this.awaited[0],
+      });
+      while (this.awaited.length > 0 && !this.#wait.isOverridden) {
+        await delay(INTERVAL_MS, { signal });
+        await this.#askAll(signal);
+      }
+      if (this.#wait.isOverridden) {
+        this.#logger.warn("an operator has forced the start, at the risk of a second mount");
+      }
+    } finally {
+      this.#wait = undefined;
+    }
+    await survey();
+  }
+
+  async #askAll(signal: AbortSignal): Promise<void> {
+    const isRecent = (master: string): boolean =>
+      monotonicNow() - (this.#answers.get(master)?.at ?? -Infinity) < MEMORY_MS;
+    await Promise.all(
+      this.#peers.others().map(async (master) => {
+        const disks = await this.#peers.ask(master, { isExpected: isRecent(master), signal }).catch(
+          () => undefined,
+        );
+        if (disks?.length) this.#answers.set(master, { disks, at: monotonicNow() });
+        else if (disks) this.#answers.delete(master);
+      }),
+    );
+    for (const master of this.#answers.keys()) if (!isRecent(master)) this.#answers.delete(master);
+  }
+}

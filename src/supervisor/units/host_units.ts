@@ -1,0 +1,161 @@
+/** The members of the list on this host, as daemon, guard and `masterd release` all see them. */
+
+import { quoted } from "../../base/text/shell_word.ts";
+import { DROP_IN, requiresGate } from "./drop_in.ts";
+import { Gates } from "./gate.ts";
+import { type Member, memberOf, type Survey, surveyUnits } from "./members.ts";
+import { LINUX, type UnitSystem } from "./system.ts";
+import {
+  isSettled,
+  isUnitStopped,
+  parseUnitProperties,
+  showUnits,
+  STATE,
+  type UnitProperties,
+} from "./systemctl.ts";
+import { mountPointOf } from "./unit_name.ts";
+import type { HeldDisk } from "./unit_status.ts";
+
+export class HostUnits implements Survey {
+  readonly gates: Gates;
+  /** Of the latest survey, and empty before the first. */
+  units: Survey["units"] = new Map();
+  vital: Survey["vital"] = new Map();
+  #members: readonly Member[] | undefined;
+
+  constructor(readonly listed: readonly string[], readonly system: UnitSystem = LINUX) {
+    this.gates = new Gates(listed, system);
+    this.#members = this.gates.readMembers();
+  }
+
+  /** Otherwise `members` follow from the names alone. */
+  get areKnown(): boolean {
+    return this.#members !== undefined;
+  }
+
+  get members(): readonly Member[] {
+    return this.#members ?? this.listed.map((name) => memberOf(name));
+  }
+
+  /** Read from the kernel at each call. */
+  get heldDisks(): HeldDisk[] {
+    return this.members.flatMap(({ name: unit, disk }) => {
+      const device = disk && this.system.findDisk(disk)?.device;
+      return device ? [{ unit, device }] : [];
+    });
+  }
+
+  member(name: string): Member {
+    return this.members.find((member) => member.name === name)!;
+  }
+
+  /** Whether the kernel shows processes of a service, or the file system of a mount. */
+  isPresent({ name, kind, disk, instances }: Member): boolean {
+    if (kind !== "mount") return this.system.hasProcesses(instances ?? name);
+    return this.system.isMounted(mountPointOf(name)) ||
+      disk !== undefined && this.system.findDisk(disk) !== undefined;
+  }
+
+  /** A device that is listed several times is judged after the mount that stops last. */
+  isLastMountOfDisk({ name, disk }: Member): boolean {
+    const deviceOf = (source?: string): string | undefined =>
+      source && (this.system.findDisk(source)?.device ?? source);
+    const before = this.members.slice(0, this.members.indexOf(this.member(name)));
+    return disk !== undefined && !before.some((other) => deviceOf(other.disk) === deviceOf(disk));
+  }
+
+  async survey(
+    { suspects = [], signal }: { suspects?: readonly string[]; signal: AbortSignal },
+  ): Promise<void> {
+    const known = [...suspects, ...this.members.map(({ name }) => name)];
+    const { members, units, vital } = await surveyUnits(this.listed, {
+      suspects: known,
+      run: this.system.run,
+      signal,
+    });
+    this.#members = await Promise.all(
+      members.map((member) => this.#asInstalled(member, units.get(member.name)!, signal)),
+    );
+    this.units = units;
+    this.vital = vital;
+  }
+
+  async stateOf(name: string, signal: AbortSignal): Promise<UnitProperties> {
+    return (await showUnits([name], { names: STATE, run: this.system.run, signal }))[0]!;
+  }
+
+  /** Why a resource in this state is not released. `systemctl stop` succeeds even if ExecStop= fails. */
+  judgeResource(name: string, unit: UnitProperties): string | undefined {
+    if (!isUnitStopped(unit) || !isSettled(unit)) return `${name} has not stopped`;
+    const wasActive =
+      Number(unit.ActiveEnterTimestampMonotonic) >= Number(unit.InactiveExitTimestampMonotonic);
+    // A start that exits with an error has had the chance to undo its work.
+    const wasInterrupted = ["signal", "timeout", "core-dump", "oom-kill"].includes(unit.Result!);
+    const isHeld = unit.ActiveState === "failed" &&
+      (wasActive || wasInterrupted || this.gates.has(name, "unreleased"));
+    this.gates.set(name, "unreleased", isHeld);
+    if (!isHeld) return undefined;
+    const fact = wasInterrupted && !wasActive
+      ? `the start of ${name} was interrupted`
+      : `the stop of ${name} has failed`;
+    return `${fact}; undo its work, and run systemctl reset-failed ${quoted(name)}`;
+  }
+
+  /** Adds what depends on the devices and the drop-in files of this host. */
+  async #asInstalled(member: Member, unit: UnitProperties, signal: AbortSignal): Promise<Member> {
+    if (member.kind === "mount") {
+      return { ...member, disk: await this.#diskOf(member, unit, signal) };
+    }
+    // An outdated drop-in file prevents the stop action. With 0.4.0, a hook has to do that work.
+    if (requiresGate(unit)) return { ...member, kind: "daemon", hasStopAction: false };
+    return {
+      ...member,
+      isUnprotected: !unit.DropInPaths?.includes(DROP_IN) && unit.Transient !== "yes",
+    };
+  }
+
+  /** While a unit is mounted, systemd shows the source that the kernel names, which for a bind mount is the whole device. */
+  async #diskOf(
+    { name }: Member,
+    unit: UnitProperties,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const known = this.#members?.find((member) => member.name === name);
+    if (known && (!isUnitStopped(unit) || this.isPresent(known))) return known.disk;
+    const source = blockSourceOf(
+      isUnitStopped(unit) ? unit : await this.#readMountUnit(name, signal),
+    );
+    for (const path of source && this.system.findDisk(source)?.paths || []) {
+      if (path === "/") return undefined;
+      if (this.listed.map(mountPointOf).includes(path)) continue;
+      const other = await this.#readMountUnit(path, signal);
+      if (blockSourceOf(other) && !/\bnoauto\b/.test(other.Options ?? "")) return undefined;
+    }
+    return source;
+  }
+
+  /** Empty for a mount that somebody has made by hand. */
+  async #readMountUnit(nameOrPath: string, signal: AbortSignal): Promise<UnitProperties> {
+    const { run } = this.system;
+    const [unit] = await showUnits([nameOrPath], { names: "FragmentPath,Transient", run, signal });
+    if (!unit!.FragmentPath || unit!.Transient === "yes") return {};
+    return Object.assign(
+      {},
+      ...parseUnitProperties(await run(["systemctl", "cat", "--", unit!.Id!], signal)),
+    );
+  }
+}
+
+/** The block device or image file of a mount unit. */
+function blockSourceOf({ What = "", Options = "", Type = "" }: UnitProperties): string | undefined {
+  const options = Options.split(",");
+  // Several hosts may mount a cluster file system, and the source of a FUSE mount can be a directory.
+  if (options.includes("bind") || options.includes("rbind") || /^(?:fuse|gfs2|ocfs2)/.test(Type)) {
+    return undefined;
+  }
+  const source = What.replace(
+    /^((?:PART)?(?:UUID|LABEL))="?([^"]*)"?$/,
+    (_, tag, value) => `/dev/disk/by-${tag.toLowerCase()}/${value}`,
+  );
+  return /^\/[^/]/.test(source) ? source : undefined;
+}

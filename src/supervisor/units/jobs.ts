@@ -1,0 +1,235 @@
+/** Starts and stops single units through systemd while the lease is safe, each within its own time. */
+
+import { abandonAfter } from "../../base/async/abortable.ts";
+import { delay, poll } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
+import { duration } from "../../base/text/phrases.ts";
+import { type UnitLimits, UNLIMITED_UNIT_MS } from "../command_options.ts";
+import { KILLED_MESSAGE } from "../command_state.ts";
+import type { HostUnits } from "./host_units.ts";
+import { isListed, type Member, triggersOf } from "./members.ts";
+import { isSettled, isUnitStopped, parseTimeSpan, STOP, type UnitProperties } from "./systemctl.ts";
+import { mountPointOf, typeOf } from "./unit_name.ts";
+import type { UnitStep } from "./unit_status.ts";
+
+/** `isLate`: it has used up its time. */
+export interface StartFailure {
+  error: string;
+  isLate: boolean;
+}
+
+/** `held`: a mount or resource is not released. `alive`: a process survives SIGKILL. */
+export type StopResult = "stopped" | "killed" | "held" | "alive";
+
+export const QUERY_TIMEOUT_MS = 10_000;
+/** systemd's default for a unit. It also limits the wait for systemd itself. */
+export const USUAL_STOP_MS = 90_000;
+const POLL_MS = 200;
+const EXIT = { timeoutMs: 10_000, intervalMs: 10 };
+/** An interrupted start of a resource needs an operator, so a stop lets it continue for this time. */
+const LAST_START_MS = 10_000;
+/** A request can get lost, or be replaced by a start that another unit has caused. */
+const STOP_ATTEMPTS = 3;
+
+/** Whether systemd itself ends the start, reload or stop that is in progress. Only it knows of extensions. */
+export function isLimitedBySystemd(unit: UnitProperties): boolean {
+  const { ActiveState: state = "", TimeoutStartUSec, TimeoutStopUSec, TimeoutUSec } = unit;
+  if (!["activating", "reloading", "deactivating"].includes(state)) return false;
+  return parseTimeSpan(
+    TimeoutUSec ?? (state === "deactivating" ? TimeoutStopUSec : TimeoutStartUSec),
+  ) < Infinity;
+}
+
+export class UnitJobs {
+  readonly #host: HostUnits;
+  readonly #limits: () => UnitLimits;
+  readonly #logger: Logger;
+  #current: Omit<UnitStep, "forMs"> & { since: number } | undefined;
+  /** Of the first query that systemd has not answered. The next unit does not wait for that time again. */
+  #silentSince: number | undefined;
+
+  constructor(host: HostUnits, { limits, logger }: { limits: () => UnitLimits; logger: Logger }) {
+    this.#host = host;
+    this.#limits = limits;
+    this.#logger = logger;
+  }
+
+  get step(): UnitStep | undefined {
+    if (this.#current === undefined) return undefined;
+    const { since, ...step } = this.#current;
+    return { ...step, forMs: Math.round(monotonicNow() - since) };
+  }
+
+  /** Starts a listed unit with its sockets. Rejects with the signal's reason, and the start then continues. */
+  async start(member: Member, signal: AbortSignal): Promise<StartFailure | undefined> {
+    const { name, kind } = member;
+    const { gates, system, units } = this.#host;
+    // Otherwise the start would hide a stop action that has failed, or that an operator has settled.
+    if (kind === "resource") this.#host.judgeResource(name, units.get(name)!);
+    gates.set(name, "starting", kind === "mount" || kind === "resource");
+    let failure: StartFailure | undefined;
+    const overdue = await this.#limit({ unit: name, kind: "starting" }, {
+      act: async (signal) => void (failure = await this.#start(member, signal)),
+      limitMs: () => this.#limits().startMs,
+      signal,
+    });
+    if (overdue) return { error: overdue, isLate: true };
+    gates.set(name, "starting", false);
+    if (kind === "resource" && !failure) {
+      gates.set(name, "unreleased", false);
+      gates.set(name, "populated", system.hasProcesses(name));
+    }
+    return failure;
+  }
+
+  /** Kills the unit alone if it exceeds its time or `maxMs`. Rejects with the signal's reason. */
+  async stop(
+    member: Member,
+    { maxMs, signal }: { maxMs?: number; signal: AbortSignal },
+  ): Promise<StopResult> {
+    const { name, kind, instances } = member;
+    const host = this.#host;
+    let unit: UnitProperties = {};
+    const overdue = await this.#limit({ unit: name, kind: "stopping" }, {
+      act: async (signal) => void (unit = await this.#stop(member, signal)),
+      limitMs: () =>
+        maxMs === undefined
+          ? this.#limits().stopMs
+          : Math.min(maxMs, this.#limits().stopMs ?? maxMs),
+      signal,
+    });
+    if (kind === "mount") {
+      const isHeld = host.isLastMountOfDisk(member)
+        ? host.isPresent(member)
+        : host.system.isMounted(mountPointOf(name));
+      return isHeld || overdue ? "held" : "stopped";
+    }
+    const reason = overdue ??
+      (unit.Result === "timeout" ? "its TimeoutStopSec= has passed" : undefined);
+    if (reason) {
+      this.#logger.warn(KILLED_MESSAGE, { unit: name, reason });
+    }
+    // KillMode= can leave processes behind, too.
+    const survivesKill = (): Promise<boolean> => {
+      host.system.kill(instances ?? name);
+      return Promise.resolve(host.isPresent(member));
+    };
+    if (await poll(survivesKill, (isAlive) => !isAlive, { ...EXIT, signal })) return "alive";
+    if (kind === "resource" && host.judgeResource(name, unit)) return "held";
+    return reason ? "killed" : "stopped";
+  }
+
+  async #start(member: Member, signal: AbortSignal): Promise<StartFailure | undefined> {
+    const { name, kind } = member;
+    const { system } = this.#host;
+    const sockets = triggersOf(name, this.#host).filter((one) =>
+      !isListed(one) && typeOf(one.name) === "socket"
+    );
+    const argv = ["systemctl", "start", "--", ...sockets.map(({ name }) => name), name];
+    const error = await system.run(argv, signal).then(() => undefined, describeError);
+    const isShown = kind === "mount"
+      ? system.isMounted(mountPointOf(name))
+      : kind === "daemon" && system.hasProcesses(name);
+    if (error === undefined && isShown) return undefined;
+    const { ActiveState, Result = "" } = await this.#untilSettled(name, signal);
+    if (ActiveState === "active") return undefined;
+    // systemd reports success for a unit whose condition has failed.
+    const cause = ActiveState === "failed"
+      ? `it has failed (${Result})`
+      : "it has exited, or one of its conditions is not met";
+    return { error: error ?? cause, isLate: ActiveState === "failed" && Result === "timeout" };
+  }
+
+  /** Returns the final state, if the kernel cannot tell it. systemctl also returns when systemd is executed again. */
+  async #stop(member: Member, signal: AbortSignal): Promise<UnitProperties> {
+    const { name, kind, instances } = member;
+    const { system, gates, units } = this.#host;
+    if (
+      kind === "resource" &&
+      (gates.has(name, "starting") || units.get(name)?.ActiveState === "activating")
+    ) {
+      await abortAfter({ ms: LAST_START_MS, signal }, (signal) => this.#untilSettled(name, signal))
+        .catch(() => signal.throwIfAborted());
+    }
+    gates.set(name, "starting", false);
+    const names = [name, ...instances ? [instances.replace("@", "@*")] : []];
+    const timeoutAt = monotonicNow() + parseTimeSpan(units.get(name)?.TimeoutStopUSec);
+    for (let attempt = 1;; attempt++) {
+      const error = await system.run([...STOP, "--", ...names], signal).then(
+        () => undefined,
+        describeError,
+      );
+      if (
+        !error && kind !== "resource" && !this.#host.isPresent(member) && monotonicNow() < timeoutAt
+      ) return {};
+      const unit = await this.#untilSettled(name, signal);
+      if (isUnitStopped(unit)) return unit;
+      if (attempt < STOP_ATTEMPTS) continue;
+      this.#logger.warn("cannot stop a unit", { unit: name, error });
+      return unit;
+    }
+  }
+
+  async #untilSettled(name: string, signal: AbortSignal): Promise<UnitProperties> {
+    for (;; await delay(POLL_MS, { signal })) {
+      const unit = await this.#query(name, signal);
+      if (unit && isSettled(unit)) return unit;
+    }
+  }
+
+  async #query(name: string, signal: AbortSignal): Promise<UnitProperties | undefined> {
+    const askedAt = monotonicNow();
+    const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
+    const unit = await abandonAfter((signal) => this.#host.stateOf(name, signal), limit).catch(() =>
+      undefined
+    );
+    signal.throwIfAborted();
+    this.#silentSince = unit ? undefined : this.#silentSince ?? askedAt;
+    return unit;
+  }
+
+  /** Returns why `act` was given up, if it was. A reload can change the configured limit meanwhile. */
+  async #limit(
+    step: Omit<UnitStep, "forMs">,
+    { act, limitMs, signal }: {
+      act: (signal: AbortSignal) => Promise<void>;
+      limitMs: () => number | undefined;
+      signal: AbortSignal;
+    },
+  ): Promise<string | undefined> {
+    const { since } = this.#current = { ...step, since: monotonicNow() };
+    const leftMs = (ms = Infinity): number => since + ms - monotonicNow();
+    let overdue: string | undefined;
+    const watchLimit = async (signal: AbortSignal): Promise<void> => {
+      do await delay(Math.max(0, Math.min(1000, leftMs(limitMs()))), { signal }); while (
+        leftMs(limitMs()) > 0
+      );
+      overdue = step.kind === "starting"
+        ? "ready-timeout has passed"
+        : `it took longer than ${duration(limitMs()!)}`;
+    };
+    const watchSystemd = async (signal: AbortSignal): Promise<void> => {
+      while (overdue === undefined) {
+        await delay(QUERY_TIMEOUT_MS, { signal });
+        const unit = await this.#query(step.unit, signal);
+        if (monotonicNow() - (this.#silentSince ?? Infinity) >= USUAL_STOP_MS) {
+          overdue = "systemd does not answer";
+        }
+        const isLimited = !unit || limitMs() !== undefined ||
+          isLimitedBySystemd({ ...this.#host.units.get(step.unit), ...unit });
+        if (!isLimited && leftMs(UNLIMITED_UNIT_MS) <= 0) {
+          overdue = `it took longer than ${duration(UNLIMITED_UNIT_MS)}`;
+        }
+      }
+    };
+    await runTogether([act, watchLimit, watchSystemd], signal).finally(() =>
+      this.#current = undefined
+    );
+    signal.throwIfAborted();
+    if (overdue === undefined) this.#silentSince = undefined;
+    return overdue;
+  }
+}

@@ -1,0 +1,209 @@
+/** Finds the units that move with the listed ones, how each of them ends, and their order. */
+
+import { namedUnits, type Run, showUnits, STATE, type UnitProperties } from "./systemctl.ts";
+import { isMount, isVital, typeOf } from "./unit_name.ts";
+
+/**
+ * - `daemon`: it ends with its processes.
+ * - `resource`: a oneshot service, such as a volume group, that only its stop action releases.
+ * - `trigger`: a socket, timer or path, which only systemd can stop.
+ */
+export const MEMBER_KINDS = ["daemon", "resource", "mount", "trigger"] as const;
+
+/** A listed unit, or one that systemd would stop with it. This is all that a cleanup knows without systemd. */
+export interface Member {
+  name: string;
+  kind: typeof MEMBER_KINDS[number];
+  /** The last listed unit that it depends on, whose gate it shares. A listed unit is its own anchor. */
+  anchor: string;
+  /** systemd may run commands of it after its gate is gone. */
+  hasStopAction?: boolean;
+  /** It has no drop-in file, so only systemd can keep it from starting again. */
+  isUnprotected?: boolean;
+  /** The template of the services that this socket starts, one for each connection. */
+  instances?: string;
+  /** The source of this mount, if that is a block device without any of the host's own file systems. */
+  disk?: string;
+}
+
+export interface Survey {
+  /** They stop in the reverse order. */
+  members: readonly Member[];
+  units: ReadonlyMap<string, UnitProperties>;
+  /** The vital units that depend on a listed one, with its name. */
+  vital: ReadonlyMap<string, string>;
+}
+
+const STOPPED_WITH_IT = ["RequiredBy", "RequisiteOf", "BoundBy", "ConsistsOf", "PropagatesStopTo"];
+const STOPPING_IT = ["Requires", "Requisite", "BindsTo", "PartOf", "StopPropagatedFrom"];
+const PROPERTIES = [
+  ...[STATE, ...STOPPED_WITH_IT, ...STOPPING_IT],
+  "Wants,WantedBy,After,Before,Triggers,TriggeredBy,Accept,LoadState,UnitFileState,Transient,RefuseManualStop",
+  "FragmentPath,DropInPaths,NeedDaemonReload,Type,RemainAfterExit,ExecStart,ExecStop,ExecStopPost,EnvironmentFiles",
+  "PAMName,CanReload,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec,What,Options,LazyUnmount",
+].join();
+/** An unlisted mount is followed, but never stopped, because a planned move must not remove it. */
+const STOPPED_TYPES = ["service", "scope", "target", "socket", "timer", "path"];
+
+/**
+ * Asks systemd until no further unit turns up. `suspects` are examined, too: systemd knows only of the dependent units
+ * that it has loaded. With all members among them, one call is enough.
+ */
+export async function surveyUnits(
+  listed: readonly string[],
+  { suspects, ...call }: { suspects: readonly string[]; run: Run; signal: AbortSignal },
+): Promise<Survey> {
+  const units = new Map<string, UnitProperties>();
+  for (let names = [...new Set([...listed, ...suspects])];;) {
+    const found = await showUnits(names, { names: PROPERTIES, ...call });
+    names.forEach((name, index) => units.set(name, found[index]!));
+    const { anchors, vital } = findAnchors(listed, units);
+    names = namedUnits(...[...anchors.keys()].flatMap((name) => neighborsOf(units.get(name)!)))
+      .filter((name) => !units.has(name) && !isVital(name));
+    if (names.length > 0) continue;
+    const members = [...anchors].filter(([name]) =>
+      listed.includes(name) || STOPPED_TYPES.includes(typeOf(name))
+    )
+      .map(([name, anchor]) => memberOf(name, { anchor, unit: units.get(name) }));
+    return { members: ordered(members, { listed, units }), units, vital };
+  }
+}
+
+/** Without its properties, a service counts as a daemon. */
+export function memberOf(
+  name: string,
+  { anchor = name, unit = {} }: { anchor?: string; unit?: UnitProperties } = {},
+): Member {
+  if (isMount(name)) return { name, anchor, kind: "mount" };
+  if (isTrigger(name)) {
+    const instances = unit.Accept === "yes"
+      ? name.replace(/(?:@.*)?\.socket$/, "@.service")
+      : undefined;
+    return { name, anchor, kind: "trigger", instances };
+  }
+  const hasStopAction = Boolean(
+    unit.ExecStopPost || unit.RemainAfterExit === "yes" && unit.ExecStop,
+  );
+  const isResource = hasStopAction && unit.Type === "oneshot" && unit.RemainAfterExit === "yes";
+  return { name, anchor, kind: isResource ? "resource" : "daemon", hasStopAction };
+}
+
+export function isListed({ name, anchor }: Member): boolean {
+  return name === anchor;
+}
+
+/** The check of a listed mount's file system. */
+export function isDiskCheck(name: string): boolean {
+  return name.startsWith("systemd-fsck@");
+}
+
+/** Whether the boot would start this unlisted member, so that the leader must. */
+export function startsAtBoot(member: Member, { members, units }: Survey): boolean {
+  return !isListed(member) && namedUnits(units.get(member.name)?.WantedBy)
+    .some((name) => typeOf(name) === "target" && !members.some((other) => other.name === name));
+}
+
+/** The members that start this service on demand. */
+export function triggersOf(service: string, { members, units }: Omit<Survey, "vital">): Member[] {
+  return members.filter(({ name }) => namedUnits(units.get(name)?.Triggers).includes(service));
+}
+
+function isTrigger(name: string): boolean {
+  return ["socket", "timer", "path"].includes(typeOf(name));
+}
+
+/** The units that may belong to this one. */
+function neighborsOf(unit: UnitProperties): string[] {
+  return [
+    ...stoppedWith(unit),
+    ...namedUnits(unit.TriggeredBy).filter((name) => typeOf(name) === "socket"),
+    ...namedUnits(unit.Requires).filter(isDiskCheck),
+  ];
+}
+
+/** The services of single connections come and go, so `Member.instances` stands for them. */
+function stoppedWith(unit: UnitProperties): string[] {
+  const { Id = "", Accept, Triggers } = unit;
+  const all = namedUnits(
+    ...STOPPED_WITH_IT.map((name) => unit[name]),
+    isTrigger(Id) ? Triggers : "",
+  );
+  return isDiskCheck(Id)
+    ? []
+    : all.filter((name) => Accept !== "yes" || !namedUnits(Triggers).includes(name));
+}
+
+function findAnchors(
+  listed: readonly string[],
+  units: ReadonlyMap<string, UnitProperties>,
+): { anchors: Map<string, string>; vital: Map<string, string> } {
+  const anchors = new Map(listed.map((name) => [name, name]));
+  const vital = new Map<string, string>();
+  const others = [...units].filter(([name, { Id, LoadState }]) =>
+    Id === name && LoadState === "loaded" && !anchors.has(name)
+  );
+  const follow = (name: string, anchor: string): void => {
+    const unit = units.get(name)!;
+    for (const other of stoppedWith(unit).filter(isVital)) vital.set(other, anchor);
+    for (const [other, properties] of others) {
+      if (anchors.has(other) || !belongsTo(properties, unit)) continue;
+      if (isVital(other)) vital.set(other, anchor);
+      else {
+        anchors.set(other, anchor);
+        follow(other, anchor);
+      }
+    }
+  };
+  for (const name of listed.toReversed()) follow(name, name);
+  for (const [name, { RequiredBy }] of others.filter(([name]) => isDiskCheck(name))) {
+    const mount = listed.find((one) => namedUnits(units.get(one)!.Requires).includes(name));
+    // Otherwise the device has a file system of the host, which needs its check at boot.
+    if (mount && namedUnits(RequiredBy).every((one) => listed.includes(one))) {
+      anchors.set(name, mount);
+    }
+  }
+  return { anchors, vital };
+}
+
+function belongsTo(other: UnitProperties, unit: UnitProperties): boolean {
+  const [otherId, id] = [other.Id!, unit.Id!];
+  if (
+    stoppedWith(unit).includes(otherId) ||
+    namedUnits(...STOPPING_IT.map((name) => other[name])).includes(id)
+  ) return true;
+  if (typeOf(otherId) !== "socket" || !namedUnits(other.Triggers).includes(id)) return false;
+  // Packages such as MariaDB's ship a disabled socket as an alternative, which would change how the service listens.
+  return other.UnitFileState !== "disabled" || other.ActiveState === "active" ||
+    namedUnits(unit.Wants, unit.Requires, unit.BindsTo).includes(otherId);
+}
+
+/**
+ * The listed units keep their order, and the others follow systemd's. Where that leaves a choice, they stop first,
+ * while the service still works. A trigger stops just before its service, which it would otherwise start again.
+ */
+function ordered(
+  members: readonly Member[],
+  { listed, units }: { listed: readonly string[]; units: Survey["units"] },
+): Member[] {
+  const has = (one: Member, property: string, other: Member): boolean =>
+    namedUnits(units.get(one.name)![property]).includes(other.name);
+  const order: Member[] = [];
+  const seen = new Set<Member>();
+  const unlisted = members.filter((one) => !isListed(one)).sort((one, other) =>
+    one.name < other.name ? -1 : 1
+  );
+  const visit = (member: Member): void => {
+    if (seen.has(member)) return;
+    seen.add(member);
+    unlisted.filter((other) => has(member, "After", other) || has(other, "Before", member)).forEach(
+      visit,
+    );
+    order.push(member);
+    unlisted.filter((other) => has(member, "Triggers", other) && other.anchor === member.name)
+      .forEach(visit);
+  };
+  [...listed.map((name) => members.find((one) => one.name === name)!), ...unlisted].forEach(visit);
+  const placeOf = (one: Member): number =>
+    Math.max(order.indexOf(one), order.findLastIndex((other) => has(one, "Triggers", other)) + 0.5);
+  return order.toSorted((one, other) => placeOf(one) - placeOf(other));
+}

@@ -1,0 +1,82 @@
+/** The host on which units run. Tests replace it with a stand-in. */
+
+import { delegatedCgroup, isPopulated, killCgroup } from "../../os/cgroup.ts";
+import { ignoreMissing, listDirectory } from "../../os/files.ts";
+import { listKernelDirectory, readKernelFile } from "../../os/libc.ts";
+import { findBlockDevice, hasActiveFileSystem, mountsOf, readMounts } from "../../os/mounts.ts";
+import { readProcess } from "../../os/processes.ts";
+import { releaseDisk } from "./disk_release.ts";
+import { dropInPath, RUN_DIRECTORY, UNIT_DIRECTORY } from "./drop_in.ts";
+import { outputOf, type Run } from "./systemctl.ts";
+
+/** The synchronous functions ask only the kernel. They need no process and no disk, and work while systemd hangs. */
+export interface UnitSystem {
+  /** For the files of gate.ts. */
+  runDirectory: string;
+  run: Run;
+  /** False without root or cgroup v2. */
+  canKill(): boolean;
+  /** The unit of the daemon, if it has one. */
+  ownUnit(): string | undefined;
+  /** The name of a template stands for all its instances. */
+  hasProcesses(unit: string): boolean;
+  /** Sends SIGKILL to all processes of a unit. */
+  kill(unit: string): void;
+  isAlive(pid: number): boolean;
+  /** The cgroup of a process; undefined if it has ended. */
+  cgroupOf(pid: number): string | undefined;
+  isMounted(path: string): boolean;
+  /** The device that the source of a mount leads to, and its mount points, while the kernel has its file system. */
+  findDisk(source: string): { device: string; paths: string[] } | undefined;
+  releaseDisk: typeof releaseDisk;
+  /** The units that have a drop-in file of any cluster. */
+  protectedUnits(): Promise<string[]>;
+}
+
+export const LINUX: UnitSystem = {
+  runDirectory: RUN_DIRECTORY,
+  run: outputOf,
+  canKill: () => cgroupRoot() !== undefined,
+  ownUnit: () => Deno.env.get("MASTERD_UNIT"),
+  hasProcesses: (unit) => cgroupsOf(unit).some(isPopulated),
+  kill: (unit) => cgroupsOf(unit).filter(isPopulated).forEach(killCgroup),
+  isAlive: (pid) => readProcess(pid)?.isAlive ?? false,
+  cgroupOf(pid) {
+    const text = readKernelFile(`/proc/${pid}/cgroup`) ?? "";
+    return readProcess(pid)?.hasMemory ? /^0::(.*)/m.exec(text)?.[1] : undefined;
+  },
+  isMounted: (path) => readMounts().some((mount) => mount.path === path),
+  findDisk(source) {
+    const device = findBlockDevice(source);
+    if (device === undefined || !hasActiveFileSystem(device)) return undefined;
+    return { device: `/dev/${device.name}`, paths: mountsOf(device).map(({ path }) => path) };
+  },
+  releaseDisk,
+  async protectedUnits() {
+    const units: string[] = [];
+    for (
+      const name of (await listDirectory(UNIT_DIRECTORY)).filter((name) => name.endsWith(".d"))
+    ) {
+      const unit = name.slice(0, -2);
+      if (await Deno.stat(dropInPath(unit)).catch(ignoreMissing)) units.push(unit);
+    }
+    return units;
+  },
+};
+
+let knownRoot: string | undefined;
+
+/** The directory of systemd's slices. */
+function cgroupRoot(): string | undefined {
+  return knownRoot ??= delegatedCgroup(1)?.replace(/\/init\.scope$/, "");
+}
+
+/** The operator chooses the slice. systemd prefixes names that could be those of kernel files. */
+function cgroupsOf(unit: string, directory = cgroupRoot()): string[] {
+  if (directory === undefined) return [];
+  return listKernelDirectory(directory).flatMap((name) => {
+    if (name.endsWith(".slice")) return cgroupsOf(unit, `${directory}/${name}`);
+    const compared = unit.includes("@.") ? name.replace(/@.*\./, "@.") : name;
+    return compared === unit || compared === `_${unit}` ? [`${directory}/${name}`] : [];
+  });
+}

@@ -1,0 +1,35 @@
+/** What the name of a systemd unit tells. */
+
+import { unescape } from "node:querystring";
+
+/** A unit that can be listed. Its name is safe as the name of a file, and is no pattern for systemctl. */
+export const UNIT_NAME = /^[\w\\][\w:.@\\-]*\.(?:service|mount|socket|timer)$/;
+
+const BOOT_TARGETS =
+  "basic cryptsetup default emergency final getty graphical halt kexec local-fs machines " +
+  "multi-user network network-online nss-lookup nss-user-lookup paths poweroff reboot remote-cryptsetup remote-fs " +
+  "rescue shutdown slices sockets swap sysinit time-set time-sync timers umount";
+const VITAL = [
+  new RegExp(`^(?:${BOOT_TARGETS.replaceAll(" ", "|")})(?:-pre)?\\.target$`),
+  /^(?:sshd?|dropbear|dbus|dbus-broker|systemd-(?:logind|journald|user-sessions))(?:@.*)?\.(?:service|socket)$/,
+  /^(?:session-.*\.scope|(?:user|user-runtime-dir|(?:\w+-)?getty)@.*)$/,
+  /^masterd(?:-.*)?-(?:jobmanager|taskmanager|zookeeper|release)[-@.]/,
+];
+
+/** A target of the boot, SSH, a login session or masterd itself. Without it, the host could not be repaired. */
+export function isVital(unit: string): boolean {
+  return VITAL.some((pattern) => pattern.test(unit));
+}
+
+export function typeOf(unit: string): string {
+  return unit.slice(unit.lastIndexOf(".") + 1);
+}
+
+export function isMount(unit: string): boolean {
+  return typeOf(unit) === "mount";
+}
+
+/** The name of a mount unit is its escaped path. */
+export function mountPointOf(unit: string): string {
+  return unescape(`/${unit.replace(/\.mount$/, "").replaceAll("-", "/").replaceAll("\\x", "%")}`);
+}
