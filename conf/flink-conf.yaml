@@ -166,7 +166,7 @@ rest.bind-address: localhost
 # and | have no special meaning. Do not use secrets as arguments, because all users of the machine can see them.
 # masterd.jobmanager.command: ["java", "-jar", "lib/a master.jar"]
 
-# Instead of a command: systemd services and mounts, in the order of their start.
+# Instead of a command: systemd services, mounts, sockets and timers, in the order of their start.
 # masterd.jobmanager.units: srv-db.mount postgresql@15-main nginx
 
 # Health check of the leader's command: a port, a URL, or another command that exits with 0. The leader is published

@@ -1,7 +1,7 @@
 import type { BoundedLeadership } from "../election/history_gaps.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
-import type { UnitStatus } from "../supervisor/units/unit_status.ts";
+import { type UnitStatus, type UnitStep } from "../supervisor/units/unit_status.ts";
 import type { CommandStatus, WorkerStatus } from "./status.ts";
 import type { StateStatus } from "../state/status.ts";
 
@@ -87,6 +87,10 @@ export interface ClusterMaster {
   isSilent?: true;
   /** It was elected, and its command is not ready yet; absent otherwise. */
   isStarting?: true;
+  /** As in its status; absent if it has not answered. */
+  units?: readonly UnitStatus[];
+  /** Without its duration, which is in the sentence about the service. */
+  unitStep?: Omit<UnitStep, "forMs">;
   /** Absent if it is 0 or unknown. */
   priority?: number;
   maintenance?: Maintenance;

@@ -168,6 +168,7 @@ paths:
               additionalProperties: false
               properties:
                 reason: { type: string, description: For the audit log }
+                unit: { type: string, description: Like `masterd program stop --unit` }
                 force: { type: boolean, description: Like `masterd program --force` }
                 validate: { type: boolean, description: "`false` is like `--no-validate`" }
       responses:
@@ -661,6 +662,40 @@ components:
         cannotLead: { $ref: "#/components/schemas/CannotLead" }
         program: { $ref: "#/components/schemas/Program" }
         units: { $ref: "#/components/schemas/Units" }
+        unitStep: { $ref: "#/components/schemas/UnitStep" }
+        unitProblems:
+          type: array
+          description: What is wrong with the listed units and those that depend on them
+          items:
+            type: object
+            required: [kind, unit, detail]
+            properties:
+              kind: { type: string, enum: [unsafe, unprotected, outdated, escaped, stray] }
+              unit: { type: string }
+              detail: { type: string, description: Continues a sentence that begins with the unit }
+        heldDisks:
+          type: array
+          description: The file systems of listed mounts that the kernel of this host has
+          items: { $ref: "#/components/schemas/HeldDisk" }
+        awaitedDisks:
+          type: array
+          description: This elected master starts nothing while other masters have these disks
+          items: { $ref: "#/components/schemas/HeldDisk" }
+        checkPort:
+          type: object
+          description: The port of the health check; absent with hot standbys, and without a program
+          required: [port, network]
+          properties:
+            port: { type: integer }
+            network: { type: string, description: Equal for masters that share their ports }
+            isOfProgram: {
+              type: boolean,
+              description: Set if the port is known not to belong to a proxy,
+            }
+            stranger: {
+              type: string,
+              description: The process that has it while this master runs no program,
+            }
         virtualIps: { $ref: "#/components/schemas/VirtualIps" }
         priority: { type: integer, description: Absent if it is 0 }
         maintenance: { $ref: "#/components/schemas/Maintenance" }
@@ -869,6 +904,21 @@ components:
         rejectedWorkers:
           type: integer
           description: Workers that this leader rejects because it has the maximum; absent if it rejects none
+    UnitStep:
+      type: object
+      description: The start or stop for which a master is waiting
+      required: [unit, kind]
+      properties:
+        unit: { type: string }
+        kind: { type: string, enum: [starting, stopping] }
+        forMs: { type: number, description: Only in the status of that master }
+    HeldDisk:
+      type: object
+      required: [unit, device]
+      properties:
+        unit: { type: string }
+        device: { type: string }
+        master: { type: string, description: Who has it; only in `awaitedDisks` }
     Units:
       type: array
       description: The units of masterd.jobmanager.units on this host; absent if the program is a command
@@ -1178,6 +1228,8 @@ components:
         isRegistered: { type: boolean }
         isSilent: { type: boolean, description: It has a session but does not answer }
         isStarting: { type: boolean, description: It was elected and starts its command }
+        units: { $ref: "#/components/schemas/Units" }
+        unitStep: { $ref: "#/components/schemas/UnitStep" }
         priority: { type: integer, description: Absent if it is 0 or unknown }
         maintenance: { $ref: "#/components/schemas/Maintenance" }
         connection: { type: [string, "null"] }

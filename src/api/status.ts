@@ -13,6 +13,17 @@ import type { ConfigurationReport, UnappliedChange } from "./configuration_repor
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
+/** The port of the health check on the host of a master. */
+export interface CheckPort {
+  port: number;
+  /** Equal for masters that share their ports. */
+  network: string;
+  /** Set if the program itself needs the port. An HTTP check may instead pass through a proxy that runs on all hosts. */
+  isOfProgram?: boolean;
+  /** The process that has kept the port while this master ran no program. */
+  stranger?: string;
+}
+
 /** The answer of a master at `/api/v1/status`. */
 export interface NodeStatus extends UnsavedChanges, UnitReport {
   node: {
@@ -39,6 +50,7 @@ export interface NodeStatus extends UnsavedChanges, UnitReport {
   command: CommandStatus | null;
   /** The file name of the command's program; its arguments may contain secrets. */
   program?: string;
+  checkPort?: CheckPort;
   /** The addresses that this master holds while it leads. */
   virtualIps?: readonly string[];
   /** Those of `virtualIps` that this leader does not hold; absent if it holds all. */

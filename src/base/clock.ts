@@ -13,3 +13,6 @@ export function continueOnClock(nowMs: () => number): void {
   const originMs = nowMs() - monotonicNow();
   source = () => nowMs() - originMs;
 }
+
+/** The last resort for a wait that the limits of units end. It is far below the maximum of a timer. */
+export const LONGEST_UNIT_WAIT_MS = 86_400_000;

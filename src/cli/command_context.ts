@@ -31,6 +31,8 @@ export interface CommandContext {
   readonly flink?: FlinkInstallation;
   /** Set by a command that consists of others: they do not report the steps that succeed. */
   readonly isBrief?: boolean;
+  /** Set by such a command if it has chosen `--wait` itself: the time in which units start does not count. */
+  readonly waitsForUnits?: boolean;
   readonly input: ByteInput;
   readonly output: ByteOutput;
   /** Standard error, if it is a terminal. */

@@ -31,6 +31,8 @@ export interface DaemonContext {
   /** Notifies the script that started the process, if there is one. */
   ready: (line: string) => Promise<void>;
   serviceManager: ServiceManager;
+  /** Registers a test of whether a unit is stopping, which prolongs the shutdown. */
+  prolongShutdown?: (isStoppingUnit: () => boolean) => void;
 }
 
 /** Loads the configuration and runs a master or a worker until it stops; returns the exit code. */
@@ -103,6 +105,7 @@ export async function runDaemonProcess(
   await using serviceManager = new ServiceManager(context.environment, logger);
   await using _scripts = new ScriptKiller(ownProgram());
   const isReady = new LatestValue(false);
+  let isStoppingUnit = (): boolean => false;
   const service = await daemon({
     configuration,
     reloads: live,
@@ -113,6 +116,7 @@ export async function runDaemonProcess(
       if (readyFile) await replaceInBackground(readyFile, `${line}\n`);
     },
     serviceManager,
+    prolongShutdown: (test) => isStoppingUnit = test,
   });
   logStart(start, logger);
   const shutdownTimeoutMs = () => current().shutdownTimeoutMs;
@@ -131,6 +135,7 @@ export async function runDaemonProcess(
   return await runUntilStopped((signal) => runTogether(services, signal), {
     shutdownTimeoutMs,
     logger,
+    isBusy: () => current().shutdownWaitsForUnits === true && isStoppingUnit(),
     exit: (code) => void log.flush().then(() => context.exit(code)),
     onStopping: () => serviceManager.stopping({ withinMs: shutdownTimeoutMs() }),
     onHangup: live && (() => requests.set(requests.value + 1)),

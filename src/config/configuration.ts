@@ -47,6 +47,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
     heartbeat: resolveHeartbeat(resolver),
     registration: resolveRegistration(resolver),
     shutdownTimeoutMs: commands.shutdownTimeoutMs,
+    ...commands.shutdownWaitsForUnits && { shutdownWaitsForUnits: true },
     storage: resolveStorage(resolver, highAvailability, kerberos),
     state: resolveState(resolver, highAvailability),
     ...resolveTokens(resolver),

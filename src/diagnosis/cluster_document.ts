@@ -204,5 +204,8 @@ function masterOf(
     ...(startingMaster(snapshot)?.name === master.name && { isStarting: true }),
     ...(status?.priority ? { priority: status.priority } : {}),
     ...(maintenance && { maintenance }),
+    ...(status?.units && { units: status.units }),
+    ...(status?.unitStep &&
+      { unitStep: { unit: status.unitStep.unit, kind: status.unitStep.kind } }),
   };
 }

@@ -39,16 +39,17 @@ export async function collectStatus(
 /** Collects the status until there is no obstacle or `waitMs` has passed; returns the last status. */
 export async function waitUntilHealthy(
   cluster: SnapshotSource,
-  { waitMs, judge = statusOf, onStatus, signal }: {
+  { waitMs, now = monotonicNow, judge = statusOf, onStatus, signal }: {
     waitMs: number;
+    now?: () => number;
     judge?: (snapshot: ClusterSnapshot) => ClusterStatus;
     /** Called with each status that has obstacles. */
     onStatus: (status: ClusterStatus) => void;
     signal: AbortSignal;
   },
 ): Promise<ClusterStatus> {
-  const deadline = monotonicNow() + waitMs;
-  const leftMs = () => deadline - monotonicNow();
+  const deadline = now() + waitMs;
+  const leftMs = () => deadline - now();
   let looksAgain = true;
   while (true) {
     const limitMs = Math.max(LEAST_LIMIT_MS, Math.min(SHORT_LIMIT_MS, leftMs()));

@@ -3,7 +3,7 @@ import type { NodeStatus } from "../api/status.ts";
 import { listed } from "../base/text/phrases.ts";
 import { shortText } from "../base/text/printable.ts";
 import { ownStatus } from "./collect/master_status.ts";
-import { commandOf, hasLostCommand } from "./rules/command.ts";
+import { commandOf, hasLostCommand, stepText } from "./rules/command.ts";
 import {
   answering,
   type AnsweringMaster,
@@ -58,9 +58,13 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     condition === "hung" && resource.endsWith("directory")
   );
   if (hasHungDisk && commandOf(status)?.kind === "stopping") {
-    return unknownService(`${name} is stopping its command, but a disk of that host hangs`);
+    return unknownService(
+      `${name} is stopping its ${
+        status.units ? "units" : "command"
+      }, but a disk of that host hangs`,
+    );
   }
-  const outage = commandOutage(status) ??
+  const outage = commandOutage(status, snapshot) ??
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
   if (status.fitness?.code === "spelling") {
@@ -80,7 +84,9 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     ...virtualIpConflicts.map(({ address }) => `another machine also answers for ${address}`),
     ...isFailing ? ["its host check fails"] : [],
     ...(status.units ?? []).filter(({ state }) => state === "changing").map(({ name }) =>
-      `systemd is restarting, reloading or stopping ${name}`
+      name === status.unitStep?.unit
+        ? stepText(status.unitStep)
+        : `systemd is restarting, reloading or stopping ${name}`
     ),
   ];
   const judged = defects.length === 0
@@ -90,21 +96,35 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
 }
 
 /** Undefined if the command is ready, or there is none. */
-function commandOutage(status: AnsweringMaster["status"]): string | undefined {
+function commandOutage(
+  status: AnsweringMaster["status"],
+  { election: { programStop } }: ClusterSnapshot,
+): string | undefined {
   const command = commandOf(status);
+  const subject = status.units ? "its units are" : "its command is";
+  const wait = unitWait(status);
   switch (command?.kind) {
     case undefined:
       return undefined;
     case "running":
-      return command.isReady === false ? "its command is not ready" : undefined;
+      return command.isReady === false ? wait ?? `${subject} not ready` : undefined;
     case "stopped":
-      return "an operator has stopped the program";
+      return `an operator has stopped ${programStop?.unit ?? "the program"}` +
+        (wait ? `; ${wait}` : "");
     case "starting":
     case "stopping":
-      return `its command is ${command.kind}`;
+      return wait ?? `${subject} ${command.kind}`;
     default:
-      return "its command is not running";
+      return wait ?? `${subject} not running`;
   }
+}
+
+function unitWait(
+  { unitStep, awaitedDisks: [disk] = [] }: AnsweringMaster["status"],
+): string | undefined {
+  return disk
+    ? `${disk.unit} waits until ${disk.master} has released ${disk.device}`
+    : unitStep && stepText(unitStep);
 }
 
 /** No master that answers leads. Undefined if that is also certain of the others. */
@@ -112,7 +132,11 @@ function whyOneMayServe(snapshot: ClusterSnapshot): string | undefined {
   const { election, masters } = snapshot;
   const silent = masters.filter(({ answer }) => answer.kind !== "master");
   const finishing = answering(snapshot).find(({ status }) => commandOf(status)?.isReady);
-  if (finishing) return `the command runs on ${finishing.name}, but leadership is changing`;
+  if (finishing) {
+    return `the ${
+      finishing.status.units ? "units run" : "command runs"
+    } on ${finishing.name}, but leadership is changing`;
+  }
   if (election.kind === "seen" && election.damage === undefined) {
     const published = publishedLeader(snapshot);
     if (published?.isMasterd && publishedMaster(snapshot)?.answer.kind !== "master") {
@@ -151,9 +175,12 @@ function possibleFailsafeLeader(
 
 function whyNoneServes(snapshot: ClusterSnapshot): string {
   if (publishedLeader(snapshot)?.isMasterd === false) return "a program other than masterd leads";
+  const waiting = answering(snapshot).find(({ status }) => unitWait(status));
+  if (waiting) return `on ${waiting.name}, ${unitWait(waiting.status)}`;
   const starting = answering(snapshot).find(({ status }) =>
     status.command?.kind === "starting" || status.command?.kind === "running"
   );
+  if (starting?.status.units) return `the units on ${starting.name} are not ready yet`;
   if (starting) return `the command on ${starting.name} is not ready yet`;
   const elected = answering(snapshot).find(({ status }) => status.isElected);
   return elected ? `${elected.name} is elected, but does not serve yet` : "no master leads";

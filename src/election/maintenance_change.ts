@@ -28,6 +28,8 @@ export interface MaintenanceOptions {
   acl: readonly Acl[];
   /** The limit of each step. If ZooKeeper exceeds it, a TimeoutError is thrown, and the outcome is unknown. */
   timeoutMs: number;
+  /** The clock for waits on masters. */
+  now?: () => number;
   signal: AbortSignal;
 }
 
@@ -66,9 +68,9 @@ export async function enterMaintenance(
   entry: Maintenance,
   options: EnterOptions,
 ): Promise<EnterOutcome> {
-  const { isForced, timeoutMs, signal } = options;
+  const { isForced, timeoutMs, now = monotonicNow, signal } = options;
   const isAffected = ({ participant }: Candidate) => findMaintenance([entry], participant);
-  let deadline = monotonicNow() + timeoutMs;
+  let deadline = now() + timeoutMs;
   let hasSwitched = false;
   let unpublished: { problem?: string } | undefined;
   while (true) {
@@ -81,7 +83,7 @@ export async function enterMaintenance(
       if (typeof problem === "object") return problem;
       if (problem !== undefined && !isForced) return { kind: "refused", problem };
       hasSwitched = true;
-      deadline = monotonicNow() + timeoutMs;
+      deadline = now() + timeoutMs;
       continue;
     }
     // The entry may be that of an earlier attempt whose reply was lost.
@@ -96,8 +98,8 @@ export async function enterMaintenance(
       const problem = await options.switchOver(bestOf(others)!.participant);
       if (typeof problem === "object") return problem;
       unpublished = { problem };
-      if (unpublished.problem === undefined) deadline = monotonicNow() + timeoutMs;
-    } else if (monotonicNow() >= deadline) {
+      if (unpublished.problem === undefined) deadline = now() + timeoutMs;
+    } else if (now() >= deadline) {
       const problem = unpublished?.problem ?? "no other master has become the leader";
       return { kind: "refused", problem };
     } else if (leader && others.includes(leader)) {

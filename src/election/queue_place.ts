@@ -18,6 +18,8 @@ export interface FitnessSource {
   onMaintenance: (own: Maintenance | undefined) => void;
   /** Whether it has a defect, and has given up during an outage in which the masters still take turns. */
   onTried: (isTried: boolean) => void;
+  /** Whether it waits for a unit, which has its own time limit. */
+  waitsForUnit?: () => boolean;
 }
 
 export type LeaveReason = "maintenance" | "barred" | "priority";

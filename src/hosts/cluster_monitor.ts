@@ -23,6 +23,7 @@ import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts
 import { judgeService } from "../diagnosis/service.ts";
 import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 import { openServerOperation } from "./servers/planned_restart.ts";
+import { openUnitClock, type UnitClock } from "../diagnosis/unit_clock.ts";
 
 /** The running cluster, as operations on its hosts see it. */
 export interface ClusterMonitor {
@@ -39,6 +40,8 @@ export interface ClusterMonitor {
   /** Keeps notifications from warning about restarts until the result is disposed of. */
   markOperation(options: { restartsServers: boolean }): Promise<AsyncDisposable | undefined>;
   ensemble(): Promise<EnsembleState>;
+  /** For one wait; undefined without units. */
+  openClock?(): UnitClock | undefined;
   /** Moves leadership to the next standby. */
   switchOver(
     timeoutMs: number,
@@ -89,11 +92,14 @@ export async function monitorCluster(
   return {
     leadership,
     roles: async () => (await leadership()).roles,
+    openClock: () => openUnitClock(collector, configuration),
     async problems(waitMs) {
+      await using clock = openUnitClock(collector, configuration);
       const { obstacles } = waitMs === undefined
         ? statusForRestart((await collectStatus(collector, { signal })).snapshot)
         : await waitUntilHealthy(collector, {
           waitMs,
+          now: clock?.now,
           judge: statusForRestart,
           onStatus: ({ obstacles }) => output.progress(`waiting: ${obstacles[0]!.sentence}`),
           signal,

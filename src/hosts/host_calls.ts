@@ -27,6 +27,7 @@ export interface HostCommand {
   readonly command: string;
   /** A command that runs before all others, and only once. */
   readonly precondition?: string;
+  readonly stopsMaster?: true;
 }
 
 type CallOptions = { ssh: SshSettings; output: Output; signal: AbortSignal };
@@ -71,8 +72,12 @@ export class HostCalls {
     const byHost = Map.groupBy(commands, ({ host }) => host.key);
     const hosts = [...byHost.values()].map(([first]) => first!.host);
     await this.forEach(hosts, async (host, output) => {
-      const { failure } = await runShell(host, scriptOf(byHost.get(host.key)!), {
-        ssh: this.#ssh,
+      const own = byHost.get(host.key)!;
+      const { timeoutMs, masterStopMs = timeoutMs } = this.#ssh;
+      const { failure } = await runShell(host, scriptOf(own), {
+        ssh: own.some(({ stopsMaster }) => stopsMaster)
+          ? { ...this.#ssh, timeoutMs: masterStopMs }
+          : this.#ssh,
         onLine: (line, stream) => {
           if (stream !== "output") output.printError(line);
           else if (!this.#output.isBrief || !ROUTINE.test(line)) output.print(line);

@@ -59,6 +59,7 @@ export function daemonCommand(
     host,
     precondition: requireInstallation(installation),
     command: inCluster(argv, installation),
+    ...kind === "master" && verb !== "start" && { stopsMaster: true },
   };
 }
 

@@ -9,7 +9,7 @@ import {
   type Maintenance,
   readMaintenance,
 } from "../election/maintenance.ts";
-import { readProgramStop } from "../election/program/records.ts";
+import { type ProgramStop, readProgramStop } from "../election/program/records.ts";
 import { markRetired } from "../election/retirement.ts";
 import { openZooKeeper } from "../coordination/command_session.ts";
 import type { Host } from "./host.ts";
@@ -28,13 +28,13 @@ export async function loadMaintenance(
   return entries?.filter((entry) => !isRemoval(entry));
 }
 
-/** False if ZooKeeper does not answer. */
-export async function isProgramStopped(
+/** Undefined if the program is not stopped, or ZooKeeper does not answer. */
+export async function loadProgramStop(
   configuration: Configuration,
   signal: AbortSignal,
-): Promise<boolean> {
-  return configuration.highAvailability.mode.kind === "zookeeper" &&
-    await ifReachable(configuration, readProgramStop, signal) !== undefined;
+): Promise<ProgramStop | undefined> {
+  if (configuration.highAvailability.mode.kind !== "zookeeper") return undefined;
+  return await ifReachable(configuration, readProgramStop, signal);
 }
 
 /** Tells `masterd clusters` that this service is meant to be down, if ZooKeeper still runs. */

@@ -356,8 +356,14 @@ export class RollingRestart {
   }
 
   async #until<T>(failure: string, read: () => Promise<T | false | undefined>): Promise<T> {
-    const { timeoutMs, signal } = this.#options;
-    const value = await poll(read, Boolean, { timeoutMs, intervalMs: POLL_INTERVAL_MS, signal });
+    const { cluster, timeoutMs, signal } = this.#options;
+    await using clock = cluster.openClock?.();
+    const value = await poll(read, Boolean, {
+      timeoutMs,
+      now: clock?.now,
+      intervalMs: POLL_INTERVAL_MS,
+      signal,
+    });
     if (!value) throw new OperationError(`${failure} within ${timeoutMs / 1000} seconds.`);
     return value;
   }

@@ -5,12 +5,15 @@ import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
 import { signalChild, trySignal } from "../os/processes.ts";
+import { LONGEST_UNIT_WAIT_MS } from "../base/clock.ts";
 
 export interface SshSettings {
   /** `env.ssh.opts`. */
   readonly options: readonly string[];
   /** The limit for one call of a host. */
   readonly timeoutMs: number;
+  /** Replaces it for the stop of a master that runs units. systemd limits that, and SSH notices a lost host. */
+  readonly masterStopMs?: number;
   /** The number of hosts that are called at the same time. */
   readonly parallel: number;
   /** Called when ssh itself fails, as opposed to a script. */
@@ -63,13 +66,15 @@ const SSH_CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
 export function sshSettings(
   options: readonly string[],
   environment: Environment,
-  { shutdownTimeoutMs = 0 } = {},
+  { shutdownTimeoutMs = 0, shutdownWaitsForUnits = false } = {},
 ): SshSettings {
   // One call can stop a worker and a master.
   const defaultSeconds = Math.max(600, Math.ceil(3 * shutdownTimeoutMs / 1000));
   return {
     options,
     timeoutMs: 1000 * (numberVariable(environment, "MASTERD_SSH_TIMEOUT") ?? defaultSeconds),
+    ...shutdownWaitsForUnits && !environment.MASTERD_SSH_TIMEOUT &&
+      { masterStopMs: LONGEST_UNIT_WAIT_MS },
     parallel: numberVariable(environment, "MASTERD_SSH_PARALLEL", { unit: "hosts", max: 9999 }) ??
       16,
   };

@@ -29,6 +29,7 @@ export interface NodeFacts extends LeaderAddress {
   command?: CommandState | { kind: "stopped" };
   program?: string;
   unitReport?: UnitReport;
+  checkPort?: NodeStatus["checkPort"];
   virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */
   commandMemory?: number;
@@ -92,6 +93,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     command: command ? { ...command, ...(memory ? { memoryBytes: memory } : {}) } : null,
     ...(facts.program && { program: basename(facts.program) }),
     ...facts.unitReport,
+    ...(facts.checkPort && { checkPort: facts.checkPort }),
     ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,
     ...(failsafe ? { failsafe } : {}),

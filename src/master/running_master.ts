@@ -18,6 +18,7 @@ import type { AutomaticMoves } from "./policy/automatic_moves.ts";
 import { type DefectText, isCommandReady } from "./policy/defects.ts";
 import { openMoves } from "./policy/open_moves.ts";
 import type { BoundMaster, Running } from "./bound_master.ts";
+import { PortWatch } from "./port_watch.ts";
 
 /** Parts that ask the master for its status, and add to it. */
 interface Reporters {
@@ -32,6 +33,7 @@ export class RunningMaster implements Running {
   readonly moves: AutomaticMoves;
   readonly #master: BoundMaster;
   readonly #reporters: Reporters;
+  readonly #portWatch: PortWatch;
   #programDefect: DefectText | undefined;
   /** A command may create its own files, so a check from before its start says nothing about a leader. */
   #wasCheckedAsLeader = false;
@@ -42,6 +44,17 @@ export class RunningMaster implements Running {
     this.#reporters = reporters;
     const { options, role, fitness, hostCheck } = master;
     const { command, state, virtualIps } = components;
+    options.prolongShutdown?.(() => command?.program.report?.unitStep?.kind === "stopping");
+    this.#portWatch = new PortWatch({
+      command: () => command?.settings,
+      virtualIps: options.configuration.service.virtualIps?.map(({ address }) => address) ?? [],
+      phase: () => {
+        if (role.term) return isCommandReady(command?.state.value) ? "ready" : "between";
+        return command?.status.kind === "stopping" || command?.status.unfinished
+          ? "between"
+          : "absent";
+      },
+    });
     this.moves = openMoves(options, {
       role,
       fitness,
@@ -83,6 +96,7 @@ export class RunningMaster implements Running {
       programRequests: program && ((signal) => program.run(signal)),
       validation: validation && ((signal) => validation.watch(signal)),
       requiredFiles: (signal) => this.#watchProgram(signal),
+      checkPort: components.command && ((signal) => this.#portWatch.run(signal)),
       hostResources: (signal) => hostWatch.run(signal),
       readyFile: (signal) => announce(ready, leaderAddress(address), signal),
       systemd: (signal) =>
@@ -101,6 +115,7 @@ export class RunningMaster implements Running {
       connection: services.connection.value,
       command: command?.status,
       unitReport: command?.program.report,
+      checkPort: this.#portWatch.report,
       commandMemory: command?.program.isProcess
         ? this.#reporters.commandMemory.of(command.state.value)
         : undefined,
@@ -120,6 +135,7 @@ export class RunningMaster implements Running {
     return {
       electedAt: this.#master.role.electedAt,
       command: command?.report,
+      hasUnits: command?.settings.units !== undefined,
       address: virtualIps?.defect,
       watchdog: watchdog?.problem,
       // Without a command, an address or a watchdog, a takeover needs no disk.

@@ -27,7 +27,11 @@ export function statusLine(status: NodeStatus): string {
         ...(isConnected(connection) ? [] : [NOT_CONNECTED]),
       ].join(", ");
     case "standby":
-      if (status.isElected) return "elected, not ready yet";
+      if (status.isElected) {
+        return `elected, ${
+          status.unitStep ? `${status.unitStep.kind} ${status.unitStep.unit}` : "not ready yet"
+        }`;
+      }
       if (status.maintenance) return "in maintenance";
       if (!isConnected(connection)) return `standby; ${NOT_CONNECTED}`;
       return `standby; ${leader ? `leader is ${place(leader.address)}` : "no leader"}`;

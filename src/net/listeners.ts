@@ -23,7 +23,11 @@ export function listListeners(port: number): Listener[] {
 export function listenersOf(address: string, listeners: readonly Listener[]): Listener[] {
   const isLocal = address.startsWith("127.") ||
     Deno.networkInterfaces().some((own) => canonical(own.address) === canonical(address));
-  if (!isLocal) return [];
+  return isLocal ? boundTo(address, listeners) : [];
+}
+
+/** Like `listenersOf()`, for an address that this host has or will get. */
+export function boundTo(address: string, listeners: readonly Listener[]): Listener[] {
   return [address, ...(isIPv4(address) ? ["0.0.0.0"] : []), "::"]
     .map((bound) => listeners.filter((listener) => listener.address === canonical(bound)))
     .find((found) => found.length > 0) ?? [];

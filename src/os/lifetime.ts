@@ -6,15 +6,18 @@ import { asError, type Logger } from "../base/log/logger.ts";
 export interface LifetimeOptions {
   /** Timeout of a graceful shutdown. */
   shutdownTimeoutMs: () => number;
+  /** While this is true, the timeout starts again. Such work must have a limit of its own. */
+  isBusy?: () => boolean;
   logger: Logger;
   /** Exits immediately. */
   exit: (code: number) => void;
-  /** Called when the shutdown begins. */
+  /** Called when the shutdown begins, and when its timeout starts again. */
   onStopping?: () => void;
   /** Called for SIGHUP, which is ignored by default. */
   onHangup?: () => void;
 }
 
+const BUSY_CHECK_MS = 1000;
 const SIGNALS = [["SIGTERM", 143], ["SIGINT", 130]] as const;
 /** Sent at logout and by logrotate. Logs are reopened without them. */
 const IGNORED_SIGNALS = ["SIGHUP", "SIGUSR1", "SIGUSR2"] as const;
@@ -43,6 +46,7 @@ class Shutdown implements Disposable {
   readonly #options: LifetimeOptions;
   readonly #removeListeners: (() => void)[] = [];
   #forceTimer: ReturnType<typeof setTimeout> | undefined;
+  #busyTimer: ReturnType<typeof setInterval> | undefined;
   #exitCode = 0;
   #isRequested = false;
 
@@ -67,6 +71,7 @@ class Shutdown implements Disposable {
 
   [Symbol.dispose](): void {
     clearTimeout(this.#forceTimer);
+    clearInterval(this.#busyTimer);
     for (const remove of this.#removeListeners) remove();
   }
 
@@ -103,6 +108,15 @@ class Shutdown implements Disposable {
   #start(exitCode: number): void {
     this.#exitCode = Math.max(this.#exitCode, exitCode);
     if (this.signal.aborted) return;
+    this.#startTimeout();
+    this.#busyTimer = setInterval(() => {
+      if (this.#options.isBusy?.()) this.#startTimeout();
+    }, BUSY_CHECK_MS);
+    this.#stop.abort(new DOMException("The daemon is stopping", "AbortError"));
+  }
+
+  #startTimeout(): void {
+    clearTimeout(this.#forceTimer);
     const { logger, exit, onStopping } = this.#options;
     const shutdownTimeoutMs = this.#options.shutdownTimeoutMs();
     onStopping?.();
@@ -110,7 +124,6 @@ class Shutdown implements Disposable {
       logger.error("shutdown timed out: exiting immediately", { shutdownTimeoutMs });
       exit(EXIT_UNEXPECTED);
     }, shutdownTimeoutMs);
-    this.#stop.abort(new DOMException("The daemon is stopping", "AbortError"));
   }
 }
 

@@ -44,9 +44,13 @@ const FLAGS = {
   createOrReplace: 0x500,
 };
 const [NLMSG_ERROR, NLMSG_DONE] = [2, 3];
+const [NETLINK_SOCK_DIAG, SOCK_DIAG_BY_FAMILY, IPPROTO_TCP, TCP_LISTEN] = [4, 20, 6, 10];
+const IP_FAMILIES = [2, 10];
 const HEADER_BYTES = 16;
 /** The largest datagram of a dump. */
 const RECEIVE_BYTES = 32 * 1024;
+/** Enough for about 30 sockets. */
+const SOCKET_LIST_BYTES = 4000;
 const TYPE_MASK = 0x3fff;
 const DUMP_ATTEMPTS = 10;
 const MAX_NOTIFICATIONS = 1000;
@@ -63,6 +67,30 @@ export function change(type: number, message: Message, { isNew = false } = {}): 
   const reply = Buffer.alloc(1024);
   if (read(socket.fd, reply, BigInt(reply.length)) < 0) throw new NetlinkError(errno());
   throwIfFailed(reply);
+}
+
+/**
+ * The inodes of the TCP sockets that listen on this port (sock_diag(7)). Unlike /proc/net/tcp, this skips all
+ * connections, and so takes microseconds. It throws if the kernel or a sandbox does not allow it.
+ */
+export function listeningInodes(port: number): number[] {
+  const { sendto, read, errno } = libc();
+  return IP_FAMILIES.flatMap((family) => {
+    using socket = openSocket(NETLINK_SOCK_DIAG);
+    // A struct inet_diag_req_v2. Each reply has a struct inet_diag_msg, with the inode at 68.
+    const header = Buffer.concat([uint32(family | IPPROTO_TCP << 8, 1 << TCP_LISTEN)], 56);
+    header.writeUInt16BE(port, 8);
+    const request = encode(SOCK_DIAG_BY_FAMILY, FLAGS.dump, { header, attributes: [] });
+    sendto(socket.fd, request, BigInt(request.length), 0, null, 0);
+    const bytes = Buffer.allocUnsafe(SOCKET_LIST_BYTES);
+    const length = read(socket.fd, bytes, BigInt(bytes.length));
+    if (length <= 0) throw new NetlinkError(errno());
+    if (bytes.readUInt16LE(4) !== SOCK_DIAG_BY_FAMILY) throwIfFailed(bytes);
+    return split(bytes.subarray(0, length), (at) => bytes.readUInt32LE(at))
+      .filter((reply) => reply.length >= HEADER_BYTES + 72).map((reply) =>
+        reply.readUInt32LE(HEADER_BYTES + 68)
+      );
+  });
 }
 
 /**
@@ -174,9 +202,9 @@ function throwIfFailed(reply: Buffer): void {
   if (result < 0) throw new NetlinkError(-result);
 }
 
-function openSocket(): { fd: number } & Disposable {
+function openSocket(protocol = 0): { fd: number } & Disposable {
   const { socket, close, errno } = libc();
-  const fd = socket(AF_NETLINK, SOCKET_TYPE, 0);
+  const fd = socket(AF_NETLINK, SOCKET_TYPE, protocol);
   if (fd < 0) {
     throw new Error(`Cannot open a socket of the family AF_NETLINK (os error ${errno()})`);
   }

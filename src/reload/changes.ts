@@ -109,7 +109,10 @@ function valueOf({ known }: GivenSettings, name: string): string | readonly stri
   const { items, value } = known.get(name) ?? {};
   const written = items ?? value?.trim();
   if (written) return written;
-  // Setting this key to its default has an effect: the stop timeout is no longer added.
-  const key = ALL_KEYS.find((key) => key.name === name && key !== KEYS.shutdownTimeout);
-  return key?.default;
+  // Setting these keys to their defaults has an effect: the stop timeout is no longer added, and units are limited.
+  if (name === KEYS.shutdownTimeout.name) return undefined;
+  if (name === KEYS.jobmanagerReadyTimeout.name && known.has(KEYS.jobmanagerUnits.name)) {
+    return undefined;
+  }
+  return ALL_KEYS.find((key) => key.name === name)?.default;
 }

@@ -18,7 +18,7 @@ import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/p
 import { recordAction, type RecordOptions } from "../api/access/audit_records.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { StartError } from "../base/start_error.ts";
-import { checkSwitchover, findFilesProblem } from "./target_check.ts";
+import { askStatus, checkSwitchover, findFilesProblem, followUnits } from "./target_check.ts";
 import { MOVE_CAUSES } from "../election/fitness.ts";
 import { hookRetryMs, type SwitchoverCause } from "../election/switchover/documents.ts";
 import { checkLastSave, checkProgram, outputOfTarget } from "./program_check.ts";
@@ -50,6 +50,7 @@ export type PlannedSwitchover =
     filesProblem?: string;
     output?: readonly string[];
     wasKilled?: boolean;
+    hasUnits?: true;
     isUnconfirmed?: boolean;
   }
     & Exclude<SwitchoverOutcome, { kind: "refused" }>;
@@ -90,13 +91,22 @@ export async function planAndSwitchOver(
   if (isAutomatic) await record();
   const limit = { act: "A request to ZooKeeper", timeoutMs: REQUEST_LIMIT_MS, signal };
   const failureTimeouts = failureTimeoutsOf(configuration);
+  // `maintenance --all` does not have the configuration of other services.
+  const { units } = configuration.jobmanager.command ??
+    (cause === "maintenance"
+      ? await askStatus(configuration, plan.from.participant, { signal })
+      : undefined) ??
+    {};
+  await using clock = units && !isTimeoutExplicit ? followUnits(zk, configuration) : undefined;
   try {
     const acl = nodeAcl(zookeeper);
     const onHold = (problem: string) =>
       options.onWait?.(
-        `the command is stopped, but ${plan.from.participant} keeps leadership and repeats its cleanup ` +
+        `the ${
+          units ? "units are" : "command is"
+        } stopped, but ${plan.from.participant} keeps leadership and repeats its cleanup ` +
           `for up to ${hookRetryMs(options) / 1000} s ` +
-          `(Ctrl-C restarts the command there): ${problem}`,
+          `(Ctrl-C restarts ${units ? "them" : "the command"} there): ${problem}`,
       );
     const request = {
       layout,
@@ -106,6 +116,7 @@ export async function planAndSwitchOver(
       isForced,
       cause,
       failureTimeouts,
+      now: clock?.now,
       onHold,
       signal,
     };
@@ -123,6 +134,7 @@ export async function planAndSwitchOver(
       return {
         plan,
         ...outcome,
+        ...units && { hasUnits: true },
         // Anybody may read why an automatic move has failed.
         output: isAutomatic ? undefined : await abandonAfter(
           (signal) => outputOfTarget(zk, plan, { configuration, signal }),
@@ -141,7 +153,7 @@ export async function planAndSwitchOver(
       {};
     // A leader that fails records no ending, and stays published long after it has stopped serving.
     if (ending === null) return { plan, ...outcome, gapMs: undefined, isUnconfirmed: true };
-    return { plan, ...outcome, wasKilled };
+    return { plan, ...outcome, wasKilled, ...units && { hasUnits: true } };
   } catch (error) {
     if (signal.aborted || !isFinal(zk.state)) throw error;
     return { kind: "session-lost", plan, error: error as Error };

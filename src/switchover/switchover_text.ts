@@ -30,7 +30,9 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
     }
     case "failed": {
       if (result.hold?.isCancelled) {
-        return `${result.plan.from.participant} has cancelled the switchover and restarts its command: ` +
+        return `${result.plan.from.participant} has cancelled the switchover and restarts its ${
+          result.hasUnits ? "units" : "command"
+        }: ` +
           `${result.hold.problem}; ${consequence(result)}. ` +
           `Fix this first, or hand over anyway with \`masterd switchover --force\`, which risks ${FORCE_RISKS}`;
       }
@@ -46,10 +48,11 @@ function quote(label: string, lines: readonly string[] = []): string {
   return lines.length > 0 ? `; ${label}: ${lines.join(" | ")}` : "";
 }
 
-function killWarning({ wasKilled }: { wasKilled?: boolean }): string {
-  return wasKilled
-    ? "; warning: the old command did not stop within masterd.jobmanager.stop-timeout and was killed"
-    : "";
+function killWarning({ wasKilled, hasUnits }: { wasKilled?: boolean; hasUnits?: boolean }): string {
+  if (!wasKilled) return "";
+  return hasUnits
+    ? "; warning: a unit did not stop in time and was killed; the log of the old leader names it"
+    : "; warning: the old command did not stop within masterd.jobmanager.stop-timeout and was killed";
 }
 
 function failure(why: FailureReason, target: string, timeoutMs: number): string {

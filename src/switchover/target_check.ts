@@ -16,6 +16,8 @@ import { findMaintenance, readMaintenance } from "../election/maintenance.ts";
 import type { SwitchoverCheck, SwitchoverPlan } from "../election/switchover/plan.ts";
 import { prepareSwitchover } from "../election/switchover/switch_over.ts";
 import type { SwitchoverCause } from "../election/switchover/documents.ts";
+import { UnitClock } from "../diagnosis/unit_clock.ts";
+import { readRegistrations } from "../election/registration.ts";
 
 export interface CheckOptions {
   to: string | undefined;
@@ -152,4 +154,15 @@ export async function askStatus(
 
 function unable(target: string, problem: string, more?: { isImpaired: boolean }): SwitchoverCheck {
   return { kind: "refused", refusal: { kind: "unable", target, problem, ...more } };
+}
+
+/** A clock that follows the masters that are registered in ZooKeeper. */
+export function followUnits(zk: ZooKeeper, configuration: Configuration): UnitClock {
+  const { masters } = electionLayout(configuration.zookeeper.namespace);
+  return new UnitClock(async (signal) => {
+    const running = await readRegistrations(zk, masters, { signal });
+    return await Promise.all(
+      running.map(({ participant }) => askStatus(configuration, participant, { signal })),
+    );
+  });
 }

@@ -126,7 +126,7 @@ Deno.test("a switchover can be started from the keyboard, with the token, after 
   await tabTo(page, "switchover");
   await page.press("Enter");
   await until(() => focused(page), (id) => id === "token");
-  assert.match(await page.text("#question"), /db-1\.example:8081 stops its command/);
+  assert.match(await page.text("#question"), /db-1\.example:8081 stops its program/);
   assert.deepEqual(await violationsOf(page), []);
   await page.press("Escape");
   await until(() => focused(page), (id) => id === "switchover");

@@ -14,7 +14,7 @@ Deno.test({
     await using home = await MasterdHome.create({});
     await Deno.symlink(BASELINE!, `${home.homeDir}/masterd`);
     await using shell = TestProcess.start("bash", {
-      args: ["-c", requireStopSupport(home.homeDir)],
+      args: ["-c", requireStopSupport(home.homeDir, {})],
     });
     assert.equal((await shell.ends()).code, 1);
     assert.match(shell.text, /that version would start it/);

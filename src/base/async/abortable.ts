@@ -46,11 +46,11 @@ export function aborted(signal: AbortSignal): Promise<void> {
 /** Runs a step that must not hang: its signal aborts, and waiting ends, after `timeoutMs`. */
 export async function abandonAfter<T>(
   step: (signal: AbortSignal) => T | Promise<T>,
-  options: { act: string; timeoutMs: number; signal?: AbortSignal },
+  options: { act: string; timeoutMs: number; now?: () => number; signal?: AbortSignal },
 ): Promise<T> {
-  const { act, timeoutMs, signal } = options;
+  const { act, timeoutMs, now, signal } = options;
   const reason = new DOMException(`${act} took longer than ${timeoutMs} ms`, "TimeoutError");
-  using limit = new TimeLimit({ ms: timeoutMs, reason, signal });
+  using limit = new TimeLimit({ ms: timeoutMs, now, reason, signal });
   return await abortable(Promise.resolve(step(limit.signal)), limit.signal);
 }
 

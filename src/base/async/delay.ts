@@ -48,12 +48,13 @@ export async function repeat(
 export async function poll<T>(
   read: () => Promise<T>,
   accepts: (value: T) => boolean,
-  options: { timeoutMs: number; intervalMs: number; signal: AbortSignal },
+  options: { timeoutMs: number; intervalMs: number; now?: () => number; signal: AbortSignal },
 ): Promise<T> {
-  const deadline = monotonicNow() + options.timeoutMs;
+  const { now = monotonicNow } = options;
+  const deadline = now() + options.timeoutMs;
   while (true) {
     const value = await read();
-    if (accepts(value) || monotonicNow() >= deadline) return value;
+    if (accepts(value) || now() >= deadline) return value;
     await delay(options.intervalMs, options);
   }
 }

@@ -1,20 +1,31 @@
 interface Limit {
   ms: number;
+  /** A clock that may stand still. Real time by default. */
+  now?: () => number;
   /** An AbortError by default. */
   reason?: Error;
   signal?: AbortSignal;
 }
 
+/** A clock can stop just before the deadline. */
+const RECHECK_MS = 100;
+
 /** A signal that aborts with the reason after `ms`, or with the caller's signal, until it is disposed. */
 export class TimeLimit implements Disposable {
   readonly #controller = new AbortController();
   readonly #source: AbortSignal | undefined;
-  readonly #timer: ReturnType<typeof setTimeout>;
+  #timer: ReturnType<typeof setTimeout>;
   readonly signal: AbortSignal = this.#controller.signal;
 
-  constructor({ ms, reason, signal }: Limit) {
+  constructor({ ms, now, reason, signal }: Limit) {
     this.#source = signal;
-    this.#timer = setTimeout(() => this.#controller.abort(reason), ms);
+    const deadline = (now?.() ?? 0) + ms;
+    const expire = (): void => {
+      const leftMs = now ? deadline - now() : 0;
+      if (leftMs > 0) this.#timer = setTimeout(expire, Math.max(leftMs, RECHECK_MS));
+      else this.#controller.abort(reason);
+    };
+    this.#timer = setTimeout(expire, ms);
     if (signal?.aborted) this.#onAbort();
     else signal?.addEventListener("abort", this.#onAbort);
   }

@@ -31,7 +31,7 @@ export const KEYS = {
   shutdownTimeout: defineKey("cluster.services.shutdown-timeout", parsePositiveDuration, {
     default: "30 s",
     description:
-      "Graceful shutdown timeout. Unless it is set, the stop timeout of the command is added.",
+      "Graceful shutdown timeout. Unless it is set, the stop timeout of the command is added, and the time that units take to stop.",
   }),
 };
 
@@ -46,7 +46,12 @@ const HEALTH_CHECK_KEYS = [
 export function resolveCommands(
   resolver: SettingResolver,
   { sessionTimeoutMs }: { sessionTimeoutMs: number },
-): { jobmanager?: JobmanagerCommand; taskmanager?: TaskmanagerCommand; shutdownTimeoutMs: number } {
+): {
+  jobmanager?: JobmanagerCommand;
+  taskmanager?: TaskmanagerCommand;
+  shutdownTimeoutMs: number;
+  shutdownWaitsForUnits?: true;
+} {
   const shutdownMs = resolver.get(KEYS.shutdownTimeout);
   const shutdownLimitMs = resolver.isSet(KEYS.shutdownTimeout) ? shutdownMs : Infinity;
   const logMaxBytes = resolver.get(KEYS.commandLogSize);
@@ -75,6 +80,7 @@ export function resolveCommands(
   const stopMs = Math.max(longestStopMs(jobmanager), longestStopMs(taskmanager));
   return {
     shutdownTimeoutMs: Math.min(shutdownMs + stopMs, shutdownLimitMs),
+    ...jobmanager?.units && shutdownLimitMs === Infinity && { shutdownWaitsForUnits: true },
     jobmanager: jobmanager &&
       { ...jobmanager, ...(user && { user, secrets: [] }), ...(secrets && { secrets }) },
     taskmanager: taskmanager && { ...taskmanager, ...(secrets && { secrets }) },

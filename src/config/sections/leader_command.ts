@@ -60,7 +60,7 @@ export const KEYS = {
   jobmanagerReadyTimeout: defineKey("masterd.jobmanager.ready-timeout", parsePositiveDuration, {
     default: "60 s",
     description:
-      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master could serve.",
+      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master could serve. With units, it limits the health check after their start, and if it is set, also the start of each unit.",
   }),
   jobmanagerHealthInterval: defineKey("masterd.jobmanager.health-interval", parsePositiveDuration, {
     default: "5 s",
@@ -81,14 +81,14 @@ export const KEYS = {
   }),
   jobmanagerStopTimeout: defineKey("masterd.jobmanager.stop-timeout", parseDelay, {
     description:
-      "Time between the stop signal and SIGKILL in a planned stop of the leader's command. Default: stop-grace if that is set, otherwise 90 s.",
+      "Time between the stop signal and SIGKILL in a planned stop of the leader's command. With units, it limits the stop of each. Default: stop-grace if that is set, otherwise 90 s; with units, the limit of each unit, and 90 s for their release.",
   }),
   jobmanagerUnreachableStopTimeout: defineKey(
     "masterd.jobmanager.unreachable-stop-timeout",
     parseDelay,
     {
       description:
-        "Replaces a longer stop-timeout while no virtual IP address of the leader is reachable and another master could serve. It is at least stop-grace. Default: 10 s, or stop-timeout with saved files.",
+        "Replaces a longer stop-timeout while no virtual IP address of the leader is reachable and another master could serve. It is at least stop-grace. Default: 10 s; with saved files, the stop is not shortened.",
     },
   ),
   jobmanagerStopSignal: defineKey("masterd.jobmanager.stop-signal", parseStopSignal, {
@@ -266,6 +266,9 @@ export function resolveJobmanager(
   const unreachable = resolveUnreachableStop(resolver, command);
   const units = resolveUnits(resolver, command.standby);
   const sparesDiskUsers = !resolver.get(KEYS.jobmanagerForceUnmount);
+  if (runsOnLeader(resolver) && !resolver.isSet(KEYS.jobmanagerUnits)) {
+    resolver.warnOfUnused([KEYS.jobmanagerForceUnmount], KEYS.jobmanagerUnits.name);
+  }
   if (argv !== undefined) return { argv, ...command, ...unreachable };
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
@@ -307,10 +310,13 @@ function resolveUnreachableStop(
   { stopGraceMs, stopTimeoutMs }: { stopGraceMs: number; stopTimeoutMs: number },
 ): Pick<JobmanagerCommand, "unreachableStopTimeoutMs"> {
   const key = KEYS.jobmanagerUnreachableStopTimeout;
-  // A command with saved files may write its last dump when it stops.
-  const defaultMs = resolver.isSet(STATE_KEYS.files) ? stopTimeoutMs : UNREACHABLE_STOP_MS;
-  const bounded = (ms: number) => Math.min(Math.max(ms, stopGraceMs), stopTimeoutMs);
-  const unreachableStopTimeoutMs = bounded(resolver.getOr(key, bounded(defaultMs)));
+  // stop-timeout limits each unit, but not their sum.
+  const longestMs = resolver.isSet(KEYS.jobmanagerUnits) ? Infinity : stopTimeoutMs;
+  const bounded = (ms: number) => Math.min(Math.max(ms, stopGraceMs), longestMs);
+  // A program with saved files may write its last dump when it stops.
+  const defaultMs = bounded(resolver.isSet(STATE_KEYS.files) ? Infinity : UNREACHABLE_STOP_MS);
+  const givenMs = defaultMs === Infinity ? resolver.get(key) : resolver.getOr(key, defaultMs);
+  const unreachableStopTimeoutMs = givenMs === undefined ? undefined : bounded(givenMs);
   if (resolver.isSet(SERVICE_KEYS.virtualIp)) return { unreachableStopTimeoutMs };
   if (runsOnLeader(resolver)) resolver.warnOfUnused([key], SERVICE_KEYS.virtualIp.name);
   return {};
@@ -346,7 +352,7 @@ function parseUserName(text: string): string {
   throw invalidText(text, "is not a user; write its name, for example app");
 }
 
-/** The longest time from an election until the command is ready. */
+/** The longest time from an election until the command is ready. Units can take longer: see `UnitClock`. */
 export function longestStartMs(command: JobmanagerCommand | undefined): number {
   const waits = [command?.units, command?.ready].filter(Boolean).length;
   return (command?.beforeStart?.timeoutMs ?? 0) + waits * (command?.readyTimeoutMs ?? 0);

@@ -1,7 +1,8 @@
 import { invalidText } from "../../base/config_error.ts";
 import { UNIT_NAME } from "../../supervisor/units/unit_name.ts";
 
-const OTHER_TYPES = /\.(?:target|socket|timer|path|slice|scope|swap|automount|device)$/;
+const TYPES = /\.(?:service|mount|socket|timer)$/i;
+const OTHER_TYPES = /\.(?:target|path|slice|scope|swap|automount|device)$/i;
 /** As many as a status shows. */
 const MAX_UNITS = 20;
 
@@ -11,10 +12,12 @@ export function parseUnitNames(text: string): string[] {
     if (OTHER_TYPES.test(word)) {
       throw invalidText(
         word,
-        `is neither a service nor a mount; list its services instead, which systemctl list-dependencies ${word} shows`,
+        `is not a service, mount, socket or timer; list its services instead, which systemctl list-dependencies ${word} shows`,
       );
     }
-    const unit = /\.(?:service|mount)$/.test(word) ? word : `${word}.service`;
+    const corrected = word.replace(TYPES, (type) => type.toLowerCase());
+    if (corrected !== word) throw invalidText(word, `has capitals in its type; write ${corrected}`);
+    const unit = TYPES.test(word) ? word : `${word}.service`;
     if (UNIT_NAME.test(unit) && !unit.includes("@.")) return unit;
     throw invalidText(
       word,

@@ -92,7 +92,7 @@ function renderLeader(leader, own, { cluster, lease, nowMs, atMs, isCurrent }) {
       ["Epoch", leader.epoch ?? "none: this leader is not masterd"],
       ["Service", leader.serviceAddress ?? null],
       ["Virtual IP", cluster.virtualIps?.join(", ") ?? null],
-      ["Units", cluster.units?.map(({ name, state }) => `${name} (${state})`).join(", ") ?? null],
+      ["Units", describeUnits({ units: cluster.units, ...own })],
       ["Program", cluster.units ? null : cluster.program ?? null],
       ["Command", cluster.units ? null : describeCommand(cluster.command)],
       ["Memory", describeMemory(cluster.command)],
@@ -128,6 +128,7 @@ function renderMaster(master, { ahead, nowMs, isCurrent }) {
       // Masters in the queue are standbys.
       ["Role", !isRegistered || role === "standby" ? null : role],
       ["Reason", maintenance?.reason ?? null],
+      ["Units", describeUnits(master)],
       ...factsOf(master, nowMs),
     ]),
   );
@@ -162,11 +163,11 @@ function named(master) {
  * @param {ClusterMaster} master
  * @param {number} ahead
  */
-function placeText({ place, isRegistered, isSilent, isStarting, maintenance }, ahead) {
+function placeText({ place, isRegistered, isSilent, isStarting, maintenance, units }, ahead) {
   if (maintenance !== undefined && place === null) return "In maintenance";
   if (!isRegistered) return "Missing";
   if (isSilent) return "Does not answer";
-  if (isStarting) return "Elected, starts the command";
+  if (isStarting) return `Elected, starts the ${units ? "units" : "command"}`;
   if (place === null) return "Not in the queue";
   return place <= ahead ? "Next in the queue" : `Number ${place - ahead + 1} in the queue`;
 }
@@ -222,4 +223,11 @@ function describeCommand(command) {
 function describeMemory(command) {
   const { memoryBytes } = command ?? {};
   return memoryBytes === undefined ? null : `${numberText(Math.round(memoryBytes / 2 ** 20))} MiB`;
+}
+
+/** @param {Pick<ClusterMaster, "units" | "unitStep">} master */
+function describeUnits({ units, unitStep }) {
+  return units?.map(({ name, state }) =>
+    `${name} (${name === unitStep?.unit ? unitStep.kind : state})`
+  ).join(", ") ?? null;
 }

@@ -4,8 +4,8 @@ import { patchChildren } from "./patch.js";
 import { addressText } from "./format.js";
 /** @import { Cluster } from "./types.ts" */
 
-/** Long, because the leader's command may take time to stop. */
-const ANSWER_LIMIT_MS = 900_000;
+/** Long, because a database may take hours to stop and start. The master ends the switchover in time. */
+const ANSWER_LIMIT_MS = 86_400_000;
 
 /** Starts switchovers. The required token is stored only in the page's input field. */
 export class Switchover {
@@ -30,7 +30,7 @@ export class Switchover {
     patchChildren(byId("target"), [first, ...options]);
     byId("question-text").textContent = leader === null
       ? "There is no leader."
-      : `${leaderText(leader)} stops its command and hands leadership over to the selected master.`;
+      : `${leaderText(leader)} stops its program and hands leadership over to the selected master.`;
     this.#isPossible = isCurrent && leader !== null && others.length > 0 && !this.#isInProgress;
     byId("switchover").hidden = !cluster.switchover;
     // Not `disabled`, which would take the focus away.

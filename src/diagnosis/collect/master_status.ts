@@ -108,6 +108,9 @@ const MAX_BROKEN = 100;
 const MAX_DETAILS = 20;
 /** Enough for a path, the error and the remedy. */
 const MAX_PROBLEM = 500;
+/** The details of a command that can list the users of a disk, and end with a remedy. */
+const WITH_REMEDY = ["unfinished", "kept"];
+const MAX_REMEDY = 2000;
 
 const Problem = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM)));
 const OrUnknown = v.fallback(Printable, "unknown");
@@ -185,7 +188,11 @@ const HostProblem = v.object({
   detail: Printable,
 });
 const HeldDisk = v.object({ unit: Printable, device: Printable });
-const UnitProblem = v.object({ kind: v.picklist(UNIT_PROBLEMS), unit: Printable, detail: Problem });
+const UnitProblem = v.object({
+  kind: v.picklist(UNIT_PROBLEMS),
+  unit: Printable,
+  detail: v.pipe(v.string(), v.transform((text) => shortText(text, MAX_REMEDY))),
+});
 const Status = v.object({
   node: Node,
   clusterId: Printable,
@@ -196,6 +203,14 @@ const Status = v.object({
   workers: List,
   command: v.optional(v.unknown()),
   program: orAbsent(Printable),
+  checkPort: orAbsent(
+    v.object({
+      port: Port,
+      network: Printable,
+      isOfProgram: orAbsent(v.boolean()),
+      stranger: orAbsent(Printable),
+    }),
+  ),
   units: orAbsent(
     validItems(v.object({ name: Printable, state: v.picklist(UNIT_STATES) }), MAX_DETAILS),
   ),
@@ -292,8 +307,9 @@ function plainDetails(details: Record<string, unknown>, depth: number): Record<s
   const plain: Record<string, unknown> = {};
   for (const [name, value] of Object.entries(details).slice(0, MAX_DETAILS)) {
     if (!/^[A-Za-z]{1,40}$/.test(name)) continue;
-    if (typeof value === "string") plain[name] = shortText(value);
-    else if (value === null || typeof value !== "object") plain[name] = value;
+    if (typeof value === "string") {
+      plain[name] = shortText(value, WITH_REMEDY.includes(name) ? MAX_REMEDY : undefined);
+    } else if (value === null || typeof value !== "object") plain[name] = value;
     else if (depth > 1) plain[name] = plainDetails(fields(value), depth - 1);
   }
   return plain;

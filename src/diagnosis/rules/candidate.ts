@@ -115,7 +115,9 @@ function ownObstacle(
   if (command?.kind === "cooling-down") {
     return no(
       "cooling-down",
-      `${name} lets the other masters go first: its command failed, and it is cooling down`,
+      `${name} lets the other masters go first: its ${
+        status.units ? "units" : "command"
+      } failed, and it is cooling down`,
       `${commandAdvice({ name, status })}. \`masterd program start\` ends the cool-down`,
     );
   }

@@ -1,6 +1,9 @@
 import { fields } from "../../base/json_document.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { counted } from "../../base/text/phrases.ts";
+import { answering, type ClusterSnapshot } from "../snapshot.ts";
+import { type UnitReport, type UnitStep } from "../../supervisor/units/unit_status.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 
 /** The part of the leader's command status that findings use. */
 export interface CommandCondition {
@@ -60,6 +63,8 @@ export function stateProblem({ state }: Pick<MasterStatus, "state">): string | u
     : "it is degraded";
 }
 
+const MAX_JOURNALS = 4;
+
 const REASONS: Readonly<Record<string, string>> = {
   "crash-loop": "it exited repeatedly",
   "cannot-start": "it cannot be started",
@@ -79,7 +84,7 @@ export function commandFailure(
   return lastEnd === undefined ? state : `${state}; last end: ${lastEnd}`;
 }
 
-export const RAISE_READY_TIMEOUT = "If the command needs longer to start, raise " +
+export const RAISE_READY_TIMEOUT = "If the program needs longer to start, raise " +
   "masterd.jobmanager.ready-timeout on all hosts, and run `masterd reload`, " +
   "which also extends a start in progress";
 
@@ -92,9 +97,11 @@ export function commandAdvice({ name, status }: { name: string; status: MasterSt
   }
   const advice = reason === "not-ready"
     ? `${RAISE_READY_TIMEOUT}. Otherwise check masterd.jobmanager.ready, and read ${
-      commandLog(name)
+      commandLog(name, status)
     }`
-    : `Read ${commandLog(name)}, and fix the cause; masterd starts the command again by itself`;
+    : `Read ${commandLog(name, status)}, and fix the cause; masterd starts the ${
+      status.units ? "units" : "command"
+    } again by itself`;
   return advice + sandboxHint(status, "ready");
 }
 
@@ -107,7 +114,29 @@ export function sandboxHint(status: MasterStatus, check: "ready" | "host"): stri
     : "";
 }
 
-export function commandLog(master: string): string {
+/** Whether the program consists of units. */
+export function runsUnits(snapshot: ClusterSnapshot): boolean {
+  return answering(snapshot).some(({ status }) => status.units !== undefined);
+}
+
+/** `db.service has been starting for 70 s`. */
+export function stepText({ unit, kind, forMs }: UnitStep): string {
+  return `${unit} has been ${kind} for ${Math.floor(forMs / 1000)} s`;
+}
+
+/** Where the output of the program is. Of several units, it names those that are in trouble. */
+export function commandLog(master: string, { units, unitStep }: UnitReport = {}): string {
+  if (units?.length) {
+    const suspects = units.filter(({ state }) => state === "failed" || state === "changing");
+    const names = (suspects.length > 0
+      ? suspects
+      : unitStep
+      ? [{ name: unitStep.unit }]
+      : units.slice(-MAX_JOURNALS)).map(({ name }) =>
+        `-u ${quoted(name)}`
+      );
+    return `\`journalctl ${names.join(" ")}\` on that host`;
+  }
   const port = /:(\d+)$/.exec(master)?.[1] ?? "PORT";
   return `the end of the command's log on that host (…-${port}-command.log in the log directory)`;
 }

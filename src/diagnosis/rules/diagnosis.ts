@@ -29,6 +29,8 @@ import { HOST_DOWN } from "./silent_hosts.ts";
 import { UNIT_MISMATCH, UNIT_OUTDATED } from "./unit_rules.ts";
 import { WORKER_RULES } from "./worker_rules.ts";
 import { ZOOKEEPER_RULES } from "./zookeeper_rules.ts";
+import { DISK_HELD, UNIT_CHANGING, UNIT_PROBLEM_RULES } from "./program_unit_rules.ts";
+import { PORT_TAKEN_ON_STANDBY } from "./port_rules.ts";
 
 export type { Finding, Severity } from "./finding.ts";
 
@@ -36,6 +38,7 @@ const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 
 /** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
+  DISK_HELD,
   ...PROTECTION_RULES,
   ZOOKEEPER_DISK,
   NAME_SERVICE,
@@ -61,9 +64,12 @@ export const RULES: readonly Rule[] = [
   ZOOKEEPER_WOULD_NOT_START,
   CERTIFICATE_EXPIRING,
   NOTIFY_FAILING,
+  PORT_TAKEN_ON_STANDBY,
+  ...UNIT_PROBLEM_RULES,
   UNIT_MISMATCH,
   ...DRIFT_RULES,
   UNIT_OUTDATED,
+  UNIT_CHANGING,
   SERVICE_DOWN,
   ...LAST_RULES,
 ];
@@ -103,7 +109,9 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
   return {
     findings: findingsOf(causes.length > 0 ? causes : found),
     problems: findingsOf([...new Set([...causes, ...problems])]),
-    obstacles: findingsOf(causes.filter(({ rule }) => !rule.isTolerated)),
+    obstacles: findingsOf(
+      causes.filter(({ rule }) => !rule.isTolerated && !rule.isToleratedIn?.(judged)),
+    ),
     mayBeTransient: causes.some(({ rule }) => rule.isTransient),
   };
 }

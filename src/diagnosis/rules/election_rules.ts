@@ -13,7 +13,7 @@ import {
 } from "../snapshot.ts";
 import { describePause } from "../text.ts";
 import { reportedObstacle } from "./candidate.ts";
-import { commandOf, RAISE_READY_TIMEOUT } from "./command.ts";
+import { commandLog, commandOf, RAISE_READY_TIMEOUT, runsUnits } from "./command.ts";
 import { type Finding, type Rule, rule, some, WAIT } from "./finding.ts";
 import { REPLACE_DEAD_MASTER } from "./remedies.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
@@ -84,7 +84,7 @@ export const ELECTION_RULES: readonly Rule[] = [
       `There is no leader, and no standby takes over: failovers are paused ${
         describePause(pause)
       }` +
-      ". `masterd resume` ends the pause, and the command then starts on another host",
+      ". `masterd resume` ends the pause, and the program then starts on another host",
     advice: () => "Run `masterd resume` to let a standby take over",
     explains: ["no-leader"],
   }),
@@ -105,10 +105,9 @@ export const ELECTION_RULES: readonly Rule[] = [
     },
     advice: (masters, snapshot) =>
       obstaclesOfAll(masters, snapshot)?.[0]?.advice ??
-        (startingMaster(snapshot)
-          ? `Wait until the command is ready. ${RAISE_READY_TIMEOUT}`
-          : `${WAIT} read the logs of the masters, and run \`masterd doctor HOST:PORT\` to see why ` +
-            "that master does not lead"),
+        startAdvice(snapshot) ??
+        (`${WAIT} read the logs of the masters, and run \`masterd doctor HOST:PORT\` to see why ` +
+          "that master does not lead"),
     explains: ["remarks"],
   }),
   rule({
@@ -120,7 +119,7 @@ export const ELECTION_RULES: readonly Rule[] = [
     },
     sentence: ({ name }) =>
       `A program other than masterd leads, at ${name}: no master can lead, and masterd's ` +
-      "command does not run",
+      "program does not run",
     advice: () =>
       `${OWN_CLUSTER_ID}; if masterd replaces it, stop it, and a master becomes leader immediately`,
     // Without masters, their ports may belong to that program. Starting masters would not help.
@@ -229,13 +228,28 @@ export function startingMaster(snapshot: ClusterSnapshot): MasterSnapshot | unde
   return leader === undefined && (kind === "starting" || kind === "running") ? first : undefined;
 }
 
+function startAdvice(snapshot: ClusterSnapshot): string | undefined {
+  const { name = "", answer } = startingMaster(snapshot) ?? {};
+  if (answer?.kind !== "master") return undefined;
+  const { units, unitStep } = answer.status;
+  return unitStep
+    ? `Wait for the unit, and read ${
+      commandLog(name, answer.status)
+    }. If its start hangs, \`masterd switchover\` ends it`
+    : `Wait until the ${
+      units ? "health check passes" : "command is ready"
+    }. ${RAISE_READY_TIMEOUT}`;
+}
+
 function nextInQueue(snapshot: ClusterSnapshot): string {
   const queue = seenElection(snapshot)?.queue;
   if (queue === undefined) return "";
   if (queue.length === 0) return ", and none of them takes part in the election";
   const { participant } = queue[0]!;
   if (startingMaster(snapshot)) {
-    return `: ${participant} was elected, and its command is not ready yet`;
+    return `: ${participant} was elected, and its ${
+      runsUnits(snapshot) ? "units are" : "command is"
+    } not ready yet`;
   }
   return answering(snapshot).some(({ name, status }) => name === participant && status.isElected)
     ? `: ${participant} was elected, and does not serve yet`

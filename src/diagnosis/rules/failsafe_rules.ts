@@ -65,7 +65,7 @@ export const FAILSAFE_UNCONFIRMED: Rule = rule({
     } may still lead in failsafe mode, ` +
     "and no master that it knew is connected. If it is powered off, run " +
     "`masterd reset-failsafe --force`; if it is only cut off, that loses its unsaved files, " +
-    "causes a second mount, and runs the command twice",
+    "causes a second mount, and runs the program twice",
   advice: ({ leader, members }) =>
     "Without that risk: start or reconnect one of the masters that it knew, on its original host " +
     `(${[leader, ...members].join(", ")})`,

@@ -27,6 +27,10 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
   onlyWarns?: (found: Case, snapshot: Snapshot) => boolean;
   /** All views show it, but `--wait`, rolling restarts, upgrades and drills continue. */
   isTolerated?: boolean;
+  /** Whether that applies to this case of another rule. */
+  isToleratedIn?: (snapshot: Snapshot) => boolean;
+  /** Its sentence quotes a remedy, which must not be cut off. */
+  isLong?: boolean;
   /** It also occurs briefly during a failover, so the facts are collected once more. */
   isTransient?: boolean;
   /** Returns the data for the sentence; undefined if the problem does not exist. */
@@ -42,6 +46,7 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
 export interface Rule<Snapshot = ClusterSnapshot>
   extends Pick<RuleSpec<unknown>, "name" | "kind" | "severity" | "isTolerated" | "isTransient"> {
   readonly explains: readonly string[];
+  isToleratedIn?(snapshot: Snapshot): boolean;
   check(snapshot: Snapshot): Finding | undefined;
   /** Only for a snapshot in which `check` finds something. */
   causeIn(snapshot: Snapshot): string | undefined;
@@ -64,7 +69,7 @@ export function rule<Case, Snapshot = ClusterSnapshot>(
         sentence: spec.sentence(found, snapshot),
         advice: spec.advice?.(found, snapshot) ?? null,
         ...(kind && { kind }),
-      });
+      }, spec.isLong ? MAX_LONG_TEXT : MAX_TEXT);
     },
   };
 }
@@ -73,13 +78,14 @@ export function rule<Case, Snapshot = ClusterSnapshot>(
 export const WAIT = "Wait a moment; if nothing changes,";
 
 const MAX_TEXT = 600;
+const MAX_LONG_TEXT = 5000;
 
 /** Makes the texts safe to print: any ZooKeeper client may have written names and causes. */
-export function printable(finding: Finding): Finding {
+export function printable(finding: Finding, maxSentence = MAX_TEXT): Finding {
   const { sentence, advice } = finding;
   return {
     ...finding,
-    sentence: shortText(sentence, MAX_TEXT),
+    sentence: shortText(sentence, maxSentence),
     advice: advice === null ? null : shortText(advice, MAX_TEXT),
   };
 }

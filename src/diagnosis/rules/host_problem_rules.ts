@@ -28,7 +28,7 @@ const CONDITIONS: Readonly<Record<HostProblem["condition"], string>> = {
 };
 
 const CONSEQUENCES: Readonly<Partial<Record<HostProblem["resource"], string>>> = {
-  "run-directory": "that master cannot start its command",
+  "run-directory": "that master cannot start its program",
   "log-directory": "log lines are dropped",
   "log-file": "log lines are dropped",
   "standard-error": "log lines are dropped",
@@ -103,7 +103,7 @@ export const HOST_PROBLEM_RULES: readonly Rule[] = [
     advice: (problems) =>
       repair(problems[0]!) +
       (problems.some(stopsMaster)
-        ? ". The command keeps running, but moves to another host if it must be restarted"
+        ? ". The program keeps running, but moves to another host if it must be restarted"
         : ""),
     explains: ["disk-full"],
   }),

@@ -65,7 +65,7 @@ export const MAINTENANCE_RULES: readonly Rule[] = [
         : undefined,
     sentence: (lines) =>
       `No master takes part in the election: ${lines.join("; ")}. After ` +
-      "`masterd maintenance off HOST`, the command starts there, also if work on it is unfinished",
+      "`masterd maintenance off HOST`, the program starts there, also if work on it is unfinished",
     advice: (_, snapshot) =>
       `Start another master. Or, if the work is finished, ${endMaintenance(snapshot)}`,
     explains: ["no-leader", "no-lines"],

@@ -85,12 +85,14 @@ export const MASTER_RULES: readonly Rule[] = [
       answering(snapshot).map(({ name, status }) => ({ name, status, ...commandOf(status) }))
         .find(({ readyTimeoutMs }) => readyTimeoutMs !== undefined),
     // `masterd status` prints no advice.
-    sentence: ({ name, readyTimeoutMs, checkError = "unknown" }) =>
-      `The command on ${name} is still not ready, and will be stopped when it has used up ` +
+    sentence: ({ name, status, readyTimeoutMs, checkError = "unknown" }) =>
+      `The ${
+        status.units ? "service" : "command"
+      } on ${name} is still not ready, and will be stopped when it has used up ` +
       `masterd.jobmanager.ready-timeout (${duration(readyTimeoutMs!)}); last check: ${checkError}`,
     advice: ({ name, status }) =>
       `${RAISE_READY_TIMEOUT}. Otherwise check masterd.jobmanager.ready, and read ${
-        commandLog(name)
+        commandLog(name, status)
       }` + sandboxHint(status, "ready"),
     explains: ["no-leader"],
   }),
@@ -98,7 +100,10 @@ export const MASTER_RULES: readonly Rule[] = [
     name: "command-failing",
     severity: "critical",
     when: (snapshot) => some(failing(snapshot)),
-    sentence: (masters) => `The leader's command fails on ${listed(masters.map(failure))}`,
+    sentence: (masters) =>
+      masters[0]!.status.units
+        ? `The units fail on ${unitFailures(masters)}`
+        : `The leader's command fails on ${listed(masters.map(failure))}`,
     advice: ([first]) => commandAdvice(first!),
     explains: ["cooling-down", "no-leader", "remarks"],
   }),
@@ -290,6 +295,19 @@ function isCoolingDown({ status }: AnsweringMaster): boolean {
 function failure({ name, status }: AnsweringMaster): string {
   if (hasLostCommand(status)) return `${name} (${status.fitness?.reason})`;
   return `${name} (${commandFailure(commandOf(status) ?? { kind: "unknown" })})`;
+}
+
+/** States an error that several hosts share once, although they are at different points of their attempts. */
+function unitFailures(masters: readonly AnsweringMaster[]): string {
+  const byError = Map.groupBy(masters, ({ name, status }) => {
+    const { checkError, lastEnd } = commandOf(status) ?? {};
+    return checkError ? `last check: ${checkError}` : lastEnd ?? name;
+  });
+  return listed(
+    [...byError].map(([error, same]) =>
+      same.length > 1 ? `${listed(same.map(({ name }) => name))} (${error})` : failure(same[0]!)
+    ),
+  );
 }
 
 function disconnection({ name, status: { role, connection } }: AnsweringMaster): string {

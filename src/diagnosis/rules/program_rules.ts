@@ -35,9 +35,14 @@ export const PROGRAM_RULES: readonly Rule[] = [
     sentence: (_, snapshot) => {
       const { programStop: stop } = snapshot.election;
       const active = namesWith(snapshot, ["starting", "running", "stopping"]);
-      return `The program is stopped ${stop ? describePause(stop) : "by an operator"}` +
-        (active.length > 0 ? `, but has not exited yet on ${listed(active)}` : "") +
-        ": no master starts it until `masterd program start`";
+      const subject = stop?.unit ? `${stop.unit} and the units after it are` : "The program is";
+      return `${subject} stopped ${stop ? describePause(stop) : "by an operator"}` +
+        (active.length > 0
+          ? `, but ${stop?.unit ? "units are still changing" : "has not exited yet"} on ${
+            listed(active)
+          }`
+          : "") +
+        `: no master starts ${stop?.unit ? "them" : "it"} until \`masterd program start\``;
     },
     advice: () => "Run `masterd program start` when it should run again",
   }),
@@ -52,7 +57,7 @@ export const PROGRAM_RULES: readonly Rule[] = [
       return restarts === 0 && (kind === "starting" || isReady === false) ? leader : undefined;
     },
     sentence: ({ name }) => `The program on ${name} was started on request, and is not ready yet`,
-    advice: ({ name }) => `${WAIT} read ${commandLog(name)}`,
+    advice: ({ name, status }) => `${WAIT} read ${commandLog(name, status)}`,
   }),
   rule({
     name: "validation-failing",

@@ -2,22 +2,33 @@ import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { movingCommand } from "./remedies.ts";
+import { runsUnits } from "./command.ts";
 
 /** Whether the command could be active on two hosts. */
 export const PROTECTION_RULES: readonly Rule[] = [
   rule({
     name: "command-not-stopped",
     severity: "critical",
+    isLong: true,
     when: (snapshot) => {
       const [active, blocked] = [some(reasons(snapshot, "unfinished")), blockedMove(snapshot)];
       return active || blocked ? { active, blocked } : undefined;
     },
-    sentence: ({ active, blocked }) =>
-      [active && `The last command may still be active on ${listed(active)}`, blocked].filter(
+    sentence: ({ active, blocked }, snapshot) =>
+      [
+        active &&
+        `The ${runsUnits(snapshot) ? "units" : "last command"} may still be active on ${
+          listed(active)
+        }`,
+        blocked,
+      ].filter(
         Boolean,
       ).join(". "),
-    advice: ({ blocked }) =>
-      blocked
+    advice: ({ blocked }, snapshot) =>
+      runsUnits(snapshot)
+        ? "Release that on its host now. For a mount, `fuser -vm PATH` as root lists the processes that use it; " +
+          "for another unit, read `journalctl -u UNIT`. That master keeps trying, and needs no restart"
+        : blocked
         ? "For a mount, `fuser -vm PATH` as root lists the processes that use it; the master's log has the output " +
           "of the hook. That master keeps repeating the hook, and needs no restart"
         : "Stop it on that host now; the master's log has the output of the hook. " +
@@ -27,12 +38,9 @@ export const PROTECTION_RULES: readonly Rule[] = [
   rule({
     name: "unit-on-standby",
     severity: "critical",
-    when: (snapshot) =>
-      some(
-        answering(snapshot).flatMap(({ host, status: { units = [] } }) =>
-          units.filter(({ state }) => state === "stray").map(({ name }) => ({ name, host }))
-        ),
-      ),
+    when: (snapshot) => some(strayUnits(snapshot)),
+    // 0.4.0 left dependent units running, and its upgrade must continue.
+    isToleratedIn: (snapshot) => strayUnits(snapshot).every(({ isListed }) => !isListed),
     sentence: (units) =>
       `A unit that only the leader may run is active without masterd: ${
         listed(units.map(({ name, host }) => `${name} on ${host}`))
@@ -45,11 +53,14 @@ export const PROTECTION_RULES: readonly Rule[] = [
     severity: "warning",
     isTolerated: true,
     when: (snapshot) => some(reasons(snapshot, "kept")),
-    sentence: (masters) =>
-      `The command was restarted without releasing its resources on ${listed(masters)}`,
+    isLong: true,
+    sentence: (masters, snapshot) =>
+      (runsUnits(snapshot)
+        ? "The units were restarted without releasing their"
+        : "The command was restarted without releasing its") + ` resources on ${listed(masters)}`,
     advice: () =>
       "Fix the cause on that host, such as a process that keeps a mount busy, because a failover would leave " +
-      "the resources there. This warning ends when the hook succeeds at the next stop or restart of the command",
+      "the resources there. This warning ends when the cleanup succeeds at the next stop or restart of the program",
   }),
   rule({
     name: "command-untracked",
@@ -79,8 +90,10 @@ function blockedMove(snapshot: ClusterSnapshot): string | undefined {
     command?.blocksMove === true && command.kind !== "stopped" &&
     (command.unfinished !== undefined || fitness?.level === "down")
   );
-  return leader &&
-    `${leader.name} keeps leadership until its after-stop hook succeeds: unmount or stop what the hook leaves ` +
+  const condition = leader?.status.units
+    ? "its units are released: unmount or stop what is left"
+    : "its after-stop hook succeeds: unmount or stop what the hook leaves";
+  return leader && `${leader.name} keeps leadership until ${condition} ` +
       `there, or run ${
         movingCommand("switchover --force", snapshot)
       }, which risks a second mount and the loss of unsaved files`;
@@ -90,4 +103,21 @@ function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untr
   return answering(snapshot).flatMap(({ name, status: { command } }) =>
     typeof command?.[field] === "string" ? [`${name} (${command[field]})`] : []
   );
+}
+
+function strayUnits(
+  snapshot: ClusterSnapshot,
+): { name: string; host: string; isListed: boolean }[] {
+  return answering(snapshot).flatMap(({ host, status: { units = [], unitProblems = [] } }) => [
+    ...units.filter(({ state }) => state === "stray").map(({ name }) => ({
+      name,
+      host,
+      isListed: true,
+    })),
+    ...unitProblems.filter(({ kind }) => kind === "stray").map(({ unit }) => ({
+      name: unit,
+      host,
+      isListed: false,
+    })),
+  ]);
 }

@@ -24,6 +24,7 @@ import {
 } from "./records.ts";
 import { type Answer, ask, type Masters, readMasters, type RequestOptions } from "./requests.ts";
 import { forgetMoves } from "../move_record.ts";
+import { readAbilities } from "./inquiries.ts";
 
 export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
   /** What a stop records. */
@@ -36,6 +37,8 @@ export interface ControlOptions extends Omit<RequestOptions, "onWait"> {
   mayLeaveRemains?: boolean;
   /** For the whole operation. */
   timeoutMs: number;
+  /** The clock of that timeout. */
+  now?: () => number;
   /** How long it can take to replace a lost leader. */
   electionMs: number;
 }
@@ -59,7 +62,7 @@ export async function controlProgram(
   action: ProgramAction,
   options: ControlOptions,
 ): Promise<ProgramResult> {
-  const { timeoutMs, signal } = options;
+  const { timeoutMs, now, signal } = options;
   let awaited: readonly string[] = [];
   let recorded = "";
   const progress = {
@@ -69,7 +72,7 @@ export async function controlProgram(
   const operate = (signal: AbortSignal) =>
     OPERATIONS[action](zk, { ...options, ...progress, signal });
   try {
-    return await abandonAfter(operate, { act: `The ${action}`, timeoutMs, signal });
+    return await abandonAfter(operate, { act: `The ${action}`, timeoutMs, now, signal });
   } catch (error) {
     if (signal.aborted || !isTimeoutError(error) && !isFinal(zk.state)) throw error;
     const fact = zk.state.kind !== "connected"
@@ -157,7 +160,9 @@ async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
             "still run, or after-stop may be pending. Check that host, and repeat with --force",
         );
       }
-      const message = "the program is stopped on all hosts until `masterd program start`";
+      const message = `${
+        stoppedPart(options.stop)
+      } stopped on all hosts until \`masterd program start\``;
       return { ...result, message: [result.message, message].filter(Boolean).join("\n") };
     }
     if (monotonicNow() >= (deadline ??= monotonicNow() + electionMs)) {
@@ -184,6 +189,7 @@ async function stopProblem(zk: ZooKeeper, options: Options): Promise<string | un
       "running, and may have an older version that would start the program. Start it with this " +
       "version, remove it from conf/masters, or use --force";
   }
+  if (options.stop.unit !== undefined) return await unitProblem(zk, all, options);
   if (options.hasCommand) return undefined;
   for (const name of known) {
     const node = await orGone(zk.getData(joinPath(parent, name), { signal }));
@@ -192,13 +198,32 @@ async function stopProblem(zk: ZooKeeper, options: Options): Promise<string | un
   return "there is no program to stop: masterd.jobmanager.command is not set";
 }
 
-/** A repeated stop only replaces the reason. */
+/** A master that does not know the unit would stop all, and so unmount the disk on which the operator wants to work. */
+async function unitProblem(
+  zk: ZooKeeper,
+  masters: readonly RegisteredMaster[],
+  options: Options,
+): Promise<string | undefined> {
+  const unit = options.stop.unit!;
+  for (const master of masters) {
+    const { units } = await readAbilities(zk, master, options) ?? {};
+    if (units === undefined) {
+      return `${master.participant} has an older version that can only stop all units. Upgrade all masters first`;
+    }
+    if (!units.includes(unit)) {
+      return `${master.participant} was started without ${unit} in masterd.jobmanager.units; see \`masterd doctor\``;
+    }
+  }
+}
+
+/** A repeated stop only replaces the unit, and the reason if it has one. */
 async function writeStop(zk: ZooKeeper, options: Options): Promise<void> {
   const { layout: { program: { stop: path } }, stop, acl, signal } = options;
   while (true) {
     const before = await readProgramStop(zk, options);
-    if (before && (stop.reason === null || stop.reason === before.reason)) return;
-    const data = encodePause({ id: crypto.randomUUID(), ...stop, ...before, reason: stop.reason });
+    const change = { unit: stop.unit, reason: stop.reason ?? before?.reason ?? null };
+    if (before && change.unit === before.unit && change.reason === before.reason) return;
+    const data = encodePause({ id: crypto.randomUUID(), ...stop, ...before, ...change });
     try {
       await zk.createPath(parentPath(path), { acl, signal });
       if (before) await zk.setData(path, data, { signal });
@@ -258,6 +283,10 @@ function resultOf(answers: readonly Answer[]): ProgramResult {
   const mixed = outcomes.includes("not-completed") ? "not-completed" : "failed";
   const outcome = outcomes.every((one) => one === first) ? first : mixed;
   return { outcome, message: [...new Set(lines)].join("\n") };
+}
+
+function stoppedPart({ unit }: ProgramStop): string {
+  return unit === undefined ? "the program is" : `${unit} and the units after it are`;
 }
 
 function tooOld(masters: readonly RegisteredMaster[]): string {

@@ -12,6 +12,7 @@ import {
   MAX_REQUESTS,
   type ProgramReply,
   type ProgramRequest,
+  type ProgramStop,
   readProgramStop,
 } from "./records.ts";
 import { type Watching, watchUntil } from "../watch_loop.ts";
@@ -21,9 +22,10 @@ export interface FollowerOptions {
   acl: readonly Acl[];
   participant: string;
   hasCommand: boolean;
+  units?: readonly string[];
   /** Call `announce()` when it has changed. */
   validationMs?: () => number | undefined;
-  onWanted: (wanted: "running" | "stopped") => void;
+  onWanted: (wanted: "running" | "stopped", fromUnit?: string) => void;
   /** Called once for each request. The signal aborts when nobody waits for the reply any more. */
   act: (request: ProgramRequest, signal: AbortSignal) => Promise<ProgramReply>;
   logger: Logger;
@@ -45,7 +47,7 @@ export class ProgramFollower {
   /** By the ID of their request. They outlast a session, so that none is executed twice. */
   readonly #tasks = new Map<string, Task>();
   #start = new AbortController();
-  #isStopped = false;
+  #stop: ProgramStop | undefined;
   #onReply = () => {};
 
   constructor(options: FollowerOptions) {
@@ -66,7 +68,7 @@ export class ProgramFollower {
     signal: AbortSignal,
   ): Promise<void> {
     // Without ZooKeeper, what this process has last read must do.
-    if (leadership.isForced) return this.#options.onWanted(this.#isStopped ? "stopped" : "running");
+    if (leadership.isForced) return this.#reportWanted();
     // Polled, because the fence changes, too, if the leadership outlasts its session.
     while (!signal.aborted && this.#current.value !== leadership.fence?.zk) {
       await sleep(CURRENT_INTERVAL_MS, signal);
@@ -75,7 +77,7 @@ export class ProgramFollower {
 
   /** Runs until the signal aborts; rejects when the session ends. */
   async followStop(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
-    const { layout, onWanted, logger } = this.#options;
+    const { layout, logger } = this.#options;
     let watch: Watcher | undefined;
     await watchUntil(zk, async (round) => {
       watch ??= () => {
@@ -83,14 +85,15 @@ export class ProgramFollower {
         round.watch();
       };
       const stop = await readProgramStop(zk, { ...round, layout, watch });
-      if (stop && !this.#isStopped) {
+      if (stop && (!this.#stop || stop.unit !== this.#stop.unit)) {
         logger.warn("an operator has stopped the program", {
           by: stop.by,
+          fromUnit: stop.unit,
           reason: stop.reason ?? undefined,
         });
-      } else if (!stop && this.#isStopped) logger.info("the program may run again");
-      this.#isStopped = stop !== undefined;
-      onWanted(stop ? "stopped" : "running");
+      } else if (!stop && this.#stop) logger.info("the program may run again");
+      this.#stop = stop;
+      this.#reportWanted();
       if (!round.hasChanged()) this.#current.set(zk);
     }, { signal });
   }
@@ -98,6 +101,7 @@ export class ProgramFollower {
   /** Runs until the signal aborts; rejects when the session ends. */
   async followRequests(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
     const { hasCommand } = this.#options;
+    const units = [...this.#options.units ?? []];
     let written: string | undefined;
     await watchUntil(zk, async (round) => {
       this.#onReply = round.watch;
@@ -108,7 +112,14 @@ export class ProgramFollower {
       const validationMs = this.#options.validationMs?.();
       const content = [validationMs, ...replies.map(({ id }) => id)].join();
       if (content === written) return;
-      const record = { hasCommand, validationMs, showsOutput: true, readsSave: true, replies };
+      const record = {
+        hasCommand,
+        validationMs,
+        showsOutput: true,
+        readsSave: true,
+        units,
+        replies,
+      };
       await this.#write(zk, encodeRecord(record), signal);
       written = content;
     }, { signal });
@@ -117,6 +128,12 @@ export class ProgramFollower {
   /** Updates the node of this master after a change of its settings. */
   announce(): void {
     this.#onReply();
+  }
+
+  /** If the unit of a stop is no longer listed, it is unknown which ones may run, so none does. */
+  #reportWanted(): void {
+    const { units, onWanted } = this.#options;
+    onWanted(this.#stop ? "stopped" : "running", units?.find((unit) => unit === this.#stop?.unit));
   }
 
   async #readRequests(

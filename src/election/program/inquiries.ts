@@ -86,7 +86,8 @@ export async function endCoolDowns(
   );
 }
 
-async function readAbilities(
+/** What a master has announced; undefined if it has not. */
+export async function readAbilities(
   zk: ZooKeeper,
   { participant, controlsProgram }: RegisteredMaster,
   { layout, signal }: InquiryOptions,

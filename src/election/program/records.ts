@@ -16,14 +16,17 @@ import { pollUnreadable, type Round } from "../watch_loop.ts";
 const FORMAT = 1;
 /** Of requests at a time, and therefore of replies. */
 export const MAX_REQUESTS = 50;
-const MAX_MESSAGE = 600;
+const MAX_MESSAGE = 2000;
 const MAX_OUTPUT_LINES = 20;
 
 export const PROGRAM_ACTIONS = ["reload", "restart", "stop", "start"] as const;
 export type ProgramAction = typeof PROGRAM_ACTIONS[number];
 
 /** Who has stopped the program, when and why; stored like a pause. */
-export type ProgramStop = Pause;
+export interface ProgramStop extends Pause {
+  /** Only this unit and those after it are stopped. Releases before 0.5.0 stop all. */
+  unit?: string;
+}
 
 export type ProgramRequest = v.InferOutput<typeof ProgramRequest>;
 const ProgramRequest = v.object({
@@ -65,6 +68,8 @@ const ProgramReplies = v.object({
   showsOutput: orAbsent(v.boolean()),
   /** Whether it knows the action `read-save`. */
   readsSave: orAbsent(v.boolean()),
+  /** The units from which it can stop the program; empty for a command, and absent before 0.5.0. */
+  units: orAbsent(v.array(Line)),
   /** The session that was asked tells a master from a former host with its address. */
   replies: validItems(
     v.object({ id: v.string(), session: v.string(), ...ProgramReply.entries }),
@@ -109,8 +114,15 @@ export async function readProgramStop(
 ): Promise<ProgramStop | undefined> {
   try {
     if (await statIfAllowed(zk, path, { watch, signal }) === undefined) return undefined;
-    const { since, by, reason } = decodePause(await zk.getData(path, { signal }));
-    return { since: shortText(since), by: shortText(by), reason: reason && shortText(reason, 300) };
+    const node = await zk.getData(path, { signal });
+    const { since, by, reason } = decodePause(node);
+    const { format, unit } = parseObject(node.data);
+    return {
+      since: shortText(since),
+      by: shortText(by),
+      reason: reason && shortText(reason, 300),
+      ...format === FORMAT && typeof unit === "string" && { unit: shortText(unit) },
+    };
   } catch (error) {
     if (isZkError(error, "NoNode")) return undefined;
     if (!isZkError(error, "NoAuth")) throw error;

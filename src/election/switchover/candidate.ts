@@ -24,6 +24,8 @@ import {
 import type { SwitchoverReader } from "./state_reader.ts";
 import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
 
+const UNIT_CHECK_MS = 1000;
+
 export interface SwitchoverCandidateOptions {
   layout: ElectionLayout;
   node: LatchNode;
@@ -54,7 +56,7 @@ export class SwitchoverCandidate implements AsyncDisposable {
   readonly #handover = new AbortController();
   readonly #following: Promise<unknown>;
   #stage: "waiting" | "leading" | "published" = "waiting";
-  #confirmed: { timeoutMs: number; deadline: number } | undefined;
+  #confirmed: SwitchoverRequest & { deadline: number } | undefined;
   #move: PlannedMove | undefined;
   #lateTimer: ReturnType<typeof setTimeout> | undefined;
   #wake = (): void => {};
@@ -114,6 +116,10 @@ export class SwitchoverCandidate implements AsyncDisposable {
     this.#wake = watch;
     const { reader, node, participant, layout, acl } = this.#options;
     const state = await reader.read({ watch, signal });
+    // The deadline of such a request is far away, and must not apply to a later election.
+    if (this.#confirmed?.waitsForUnits && this.#confirmed.id !== state?.request.id) {
+      this.#confirmed = undefined;
+    }
     if (this.#move !== undefined) {
       if (!isPending(this.#move.id, state)) this.#move.expire();
       await this.#move.report(this.#zk, { path: layout.switchover.ready, acl, watch, signal });
@@ -197,7 +203,16 @@ export class SwitchoverCandidate implements AsyncDisposable {
    */
   #startTimeout(): void {
     if (this.#confirmed === undefined || monotonicNow() >= this.#confirmed.deadline) return;
-    this.#lateTimer = setTimeout(() => this.#releaseLate(), this.#confirmed.timeoutMs);
+    const { timeoutMs, waitsForUnits } = this.#confirmed;
+    const stepMs = waitsForUnits ? Math.min(UNIT_CHECK_MS, timeoutMs) : timeoutMs;
+    const countDown = (leftMs: number): void => {
+      if (leftMs <= 0) return this.#releaseLate();
+      this.#lateTimer = setTimeout(() => {
+        const isExcused = waitsForUnits && this.#options.fitness?.waitsForUnit?.();
+        countDown(isExcused ? leftMs : leftMs - stepMs);
+      }, stepMs);
+    };
+    countDown(timeoutMs);
   }
 
   #releaseLate(): void {

@@ -26,6 +26,8 @@ const SwitchoverRequest = v.object({
   isForced: orAbsent<boolean>(v.literal(true)),
   /** The operator has chosen the timeout, so it also applies to a failing after-stop hook. */
   isTimeoutExplicit: orAbsent<boolean>(v.literal(true)),
+  /** The time in which units start or stop does not count; the requester removes the request in time. Since 0.5.0. */
+  waitsForUnits: orAbsent<boolean>(v.literal(true)),
   /** Absent if an operator asks only for the switchover. */
   cause: orAbsent(v.picklist(CAUSES)),
 });
@@ -49,7 +51,7 @@ const MAX_PROBLEM = 2000;
 /** The version of the format; other versions are ignored. */
 const FORMAT = 1;
 
-/** The maximum time for which a request can keep candidates out of the queue. */
+/** The maximum time for which a request can keep candidates out of the queue, unless it waits for units. */
 export const MAX_SWITCHOVER_MS = 600_000;
 
 /** A target that has not confirmed the request by then is given up, however long the timeout is. */

@@ -1,6 +1,6 @@
 import { getDataIfExists, type NodeData, type Watcher, type ZooKeeper } from "#zookeeper";
 import type { Logger } from "../../base/log/logger.ts";
-import { monotonicNow } from "../../base/clock.ts";
+import { LONGEST_UNIT_WAIT_MS, monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { SwitchoverState } from "./protocol.ts";
 import { readCandidates } from "../candidates.ts";
@@ -24,8 +24,9 @@ export class SwitchoverReader {
   }
 
   /** Until when a request is valid, on the clock of monotonicNow(). */
-  deadlineOf({ id, timeoutMs }: SwitchoverRequest): number {
-    if (this.#seen?.id !== id) this.#seen = { id, deadline: monotonicNow() + timeoutMs };
+  deadlineOf({ id, timeoutMs, waitsForUnits }: SwitchoverRequest): number {
+    const limitMs = waitsForUnits ? LONGEST_UNIT_WAIT_MS : timeoutMs;
+    if (this.#seen?.id !== id) this.#seen = { id, deadline: monotonicNow() + limitMs };
     return this.#seen.deadline;
   }
 

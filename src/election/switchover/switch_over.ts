@@ -38,6 +38,8 @@ export interface SwitchoverOptions
   acl: readonly Acl[];
   /** How long the target may take to become the leader. */
   timeoutMs: number;
+  /** The clock of all timeouts, which stands still while units start or stop. */
+  now?: () => number;
   /** How long to wait for a leader if the switchover fails. */
   failureTimeouts: FailureTimeouts;
   /** Called with each new reason for which the leader does not hand over yet. */
@@ -78,6 +80,7 @@ export type FailureReason =
 
 /** Maximum time for deleting the request; closing the session deletes it, too. */
 const REMOVAL_LIMIT_MS = 2000;
+const REJOIN_MS = 3000;
 
 /** Whether a switchover ran out of time although no master has objected. */
 export function isUnanswered({ why, hold }: SwitchoverOutcome & { kind: "failed" }): boolean {
@@ -114,6 +117,7 @@ export async function switchOver(
     timeoutMs: options.timeoutMs,
     isForced: options.isForced,
     isTimeoutExplicit: options.isTimeoutExplicit || undefined,
+    waitsForUnits: options.now && true,
     cause: options.cause,
   };
   using observer = new SwitchoverObserver(zk, { ...options, plan, requestId: request.id });
@@ -125,12 +129,20 @@ export async function switchOver(
     const endWithin = (limitMs: number) =>
       undefinedAfter(
         limitMs,
-        options.signal,
+        { signal: options.signal },
         (signal) => observer.until((progress) => switchoverEnd(progress, plan), signal),
       );
     end = await endWithin(Math.min(options.timeoutMs, CONFIRMATION_LIMIT_MS));
     const restMs = options.timeoutMs - CONFIRMATION_LIMIT_MS;
-    if (observer.wasReady && restMs > 0) end ??= await endWithin(restMs);
+    if (observer.wasReady && restMs > 0) {
+      end ??= await undefinedAfter(restMs, options, async (signal) => {
+        // A unit can take hours to start. The request would prevent the switchover that ends a start that hangs.
+        const early = options.now &&
+          await untilHandover(zk, plan, { ...options, endWithin, signal });
+        if (options.now) await removeRequest(zk, options.layout, request.id);
+        return early ?? await observer.until((progress) => switchoverEnd(progress, plan), signal);
+      });
+    }
   } finally {
     await removeRequest(zk, options.layout, request.id);
   }
@@ -144,6 +156,23 @@ export async function switchOver(
   const late = observer.wasReady ? "timeout" : "not-ready";
   const why = end?.kind === "failed" ? end.why : late;
   return { kind: "failed", why, leader, totalMs, ...(observer.hold && { hold: observer.hold }) };
+}
+
+/** Returns the end, or undefined once the old leader has left its place, and has had time to queue behind the target. */
+async function untilHandover(
+  zk: ZooKeeper,
+  { from }: SwitchoverPlan,
+  { layout, endWithin, signal }: SwitchoverOptions & {
+    endWithin: (limitMs: number) => Promise<SwitchoverEnd | undefined>;
+  },
+): Promise<SwitchoverEnd | undefined> {
+  const path = joinPath(layout.latch, from.name);
+  while (true) {
+    signal.throwIfAborted();
+    const place = await retryOnConnectionLoss(() => zk.exists(path, { signal }), { signal });
+    const end = await endWithin(REJOIN_MS);
+    if (end !== undefined || place === undefined) return end;
+  }
 }
 
 /** Creates the request if nothing has changed since the plan; otherwise returns the reason. */
@@ -200,7 +229,7 @@ async function findConflict(
 async function leaderAfterFailure(
   observer: SwitchoverObserver,
   plan: SwitchoverPlan,
-  { failureTimeouts, signal }: SwitchoverOptions,
+  { failureTimeouts, now, signal }: SwitchoverOptions,
 ): Promise<LeaderInformation | undefined> {
   // The master that stays has not been published so far, and may never be.
   if (!plan.leader && (!observer.wasReady || observer.hold?.isCancelled)) return undefined;
@@ -210,7 +239,7 @@ async function leaderAfterFailure(
       observer.hold?.isCancelled || leader && !isOldLeader(leader, plan);
     const next = await undefinedAfter(
       failureTimeouts.handoverMs,
-      signal,
+      { now, signal },
       (limited) =>
         observer.until(({ leader }) => isSettled(leader) ? { leader } : undefined, limited),
     );
@@ -219,7 +248,7 @@ async function leaderAfterFailure(
   }
   return await undefinedAfter(
     failureTimeouts.leaderMs,
-    signal,
+    { now, signal },
     (limited) => observer.until(({ leader }) => leader, limited),
   );
 }
@@ -227,12 +256,12 @@ async function leaderAfterFailure(
 /** The result of `act`, or undefined after the time limit. */
 async function undefinedAfter<T>(
   limitMs: number,
-  signal: AbortSignal,
+  options: Pick<SwitchoverOptions, "now" | "signal">,
   act: (signal: AbortSignal) => Promise<T>,
 ): Promise<T | undefined> {
   const reason = new DOMException("The time is over", "AbortError");
   try {
-    return await abortAfter({ ms: limitMs, reason, signal }, act);
+    return await abortAfter({ ms: limitMs, reason, ...options }, act);
   } catch (error) {
     if (error !== reason) throw error;
   }

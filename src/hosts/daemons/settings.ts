@@ -5,6 +5,7 @@ import type { Environment } from "../../config/environment.ts";
 import type { InstalledPackage } from "../../os/own_program.ts";
 import { OperationError } from "../errors.ts";
 import type { Output } from "../host_calls.ts";
+import { LONGEST_UNIT_WAIT_MS } from "../../base/clock.ts";
 
 /** Flink's names of master, worker and ZooKeeper server, which are part of file names and messages. */
 export const DAEMON_KINDS = ["standalonesession", "taskexecutor", "zookeeper"] as const;
@@ -41,6 +42,8 @@ export interface Timeouts {
   readonly startMs: number;
   /** Between SIGTERM and SIGKILL. */
   readonly stopMs: number;
+  /** Replaces it for a daemon that systemd stops. */
+  readonly unitStopMs?: number;
   /** For another start or stop to finish. */
   readonly lockMs: number;
   /** For closing the ZooKeeper session of a dead master. */
@@ -49,7 +52,7 @@ export interface Timeouts {
 
 export function readTimeouts(
   environment: Environment,
-  { shutdownTimeoutMs = 0, hookMs = 0 } = {},
+  { shutdownTimeoutMs = 0, hookMs = 0, waitsForUnits = false } = {},
 ): Timeouts {
   // The daemon may have been started with the default shutdown timeout of 30 s.
   const stopSeconds = Math.max(30, Math.ceil(shutdownTimeoutMs / 1000)) + 10;
@@ -62,6 +65,8 @@ export function readTimeouts(
   return {
     startMs: read("MASTERD_START_TIMEOUT", 30),
     stopMs: read("MASTERD_STOP_TIMEOUT", stopSeconds),
+    // A master that runs units asks systemd for more time while one of them stops, and is killed if it does not.
+    ...waitsForUnits && { unitStopMs: read("MASTERD_STOP_TIMEOUT", LONGEST_UNIT_WAIT_MS / 1000) },
     lockMs: read("MASTERD_LOCK_TIMEOUT", stopSeconds + 20),
     releaseMs: read("MASTERD_RELEASE_TIMEOUT", 15 + Math.ceil(hookMs / 1000)),
   };

@@ -20,7 +20,9 @@ export async function logDuring(stop: () => Promise<void>, path: string): Promis
 export function printStopWarnings(log: string, { kind, host, output }: DaemonSettings): void {
   if (log.includes(KILLED_MESSAGE)) {
     output.printError(
-      `[WARN] The command of the ${kind} daemon did not stop within its stop-timeout and was killed.`,
+      log.includes(`${KILLED_MESSAGE} unit=`)
+        ? `[WARN] A unit on ${host} did not stop in time and was killed. The log of the master names it.`
+        : `[WARN] The command of the ${kind} daemon did not stop within its stop-timeout and was killed.`,
     );
   }
   if (log.includes(UNSAVED_MESSAGES.marked)) {

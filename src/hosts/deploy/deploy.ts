@@ -35,12 +35,13 @@ import {
   writeSerialCommand,
 } from "./serial.ts";
 import { reportRejectedFiles } from "./rejected_files.ts";
+import type { ProgramStop } from "../../election/program/records.ts";
 
 const CONF_FILES = "flink-conf.yaml config.yaml masters workers slaves zoo.cfg";
 
 export interface DeployOptions {
   /** Refuses a version that would start the program. */
-  readonly isProgramStopped?: boolean;
+  readonly programStop?: ProgramStop;
   /** Overwrites a newer deployment. */
   readonly isForced?: boolean;
   /** `install` gives new hosts what this one has, which does not make the others outdated. */
@@ -53,7 +54,7 @@ export interface DeployOptions {
 export async function deployTo(
   hosts: readonly Host[],
   operation: Operation,
-  { mode = "deploy", isPartial, isProgramStopped, isForced }: DeployOptions = {},
+  { mode = "deploy", isPartial, programStop, isForced }: DeployOptions = {},
 ): Promise<{ exitCode: number; hasSwitched: boolean }> {
   const { installation, signal } = operation;
   const problem = await whyNotDeployable(installation);
@@ -71,7 +72,7 @@ export async function deployTo(
     if (mode === "deploy" || mode === "dry-run") {
       serial = nextSerial(await readSerials(deployment), { own: serial, isForced });
     }
-    await deployment.switch({ isPartial, isDryRun: mode === "dry-run", isProgramStopped });
+    await deployment.switch({ isPartial, isDryRun: mode === "dry-run", programStop });
     if (mode !== "dry-run") await deployment.updatePathCopies();
     if (mode === "deploy" || mode === "install") {
       const hasTakenPlace = isPartial || deployment.exitCode === 0 || hasSwitched();

@@ -18,6 +18,7 @@ import { type Layout, readInventory, readLayout, readProcesses } from "./survey.
 import { installedName, partsOf, switchCommands, unusedVersions, versionOf } from "./versions.ts";
 import { sendManual } from "./manual.ts";
 import { readPathCopy, updatePathCopy } from "./path_copy.ts";
+import type { ProgramStop } from "../../election/program/records.ts";
 
 /** The switch of a host to another version. */
 export interface Change {
@@ -126,7 +127,11 @@ export class Deployment implements AsyncDisposable {
 
   /** The second phase. Unless `isPartial`, no host switches if one has failed. */
   async switch(
-    { isPartial = false, isDryRun = false, isProgramStopped = false } = {},
+    { isPartial = false, isDryRun = false, programStop }: {
+      isPartial?: boolean;
+      isDryRun?: boolean;
+      programStop?: ProgramStop;
+    } = {},
   ): Promise<void> {
     await this.forEach(({ host, session, progress }) => {
       // A connection may have been lost while other hosts were receiving files.
@@ -135,7 +140,7 @@ export class Deployment implements AsyncDisposable {
       const directory = plan ? this.stagedDir : `versions/${version}`;
       return session.run([
         requireUnitSupport(directory),
-        ...isProgramStopped ? [requireStopSupport(directory)] : [],
+        ...programStop ? [requireStopSupport(directory, programStop)] : [],
         requireServerSupport(directory, { ...this.#operation, host }),
       ].join("\n"));
     });

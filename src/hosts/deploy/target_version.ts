@@ -5,6 +5,7 @@ import { runShell } from "../ssh.ts";
 import type { Target } from "./deployment.ts";
 import { StepError } from "./shell_session.ts";
 import { FORCE_RISKS } from "../../base/text/force_risks.ts";
+import { KEYS } from "../../config/keys.ts";
 
 interface CheckOptions extends Operation {
   stagedDir: string;
@@ -36,6 +37,13 @@ export async function checkTargetVersion(
   target.errors.filter(Boolean).forEach(warn);
   if (!isChange) return;
   const installed = await checkWith(homeDir);
+  if (losesUnitLimits(installed.output, target.output)) {
+    throw new OperationError(
+      `That version ignores the units' own time limits, and could kill a database while it stops. Set ${KEYS.jobmanagerStopTimeout.name} ` +
+        `to the time that all units together need, and ${KEYS.jobmanagerReadyTimeout.name} if their start can take more than 60 s. Then run masterd deploy-cluster, and repeat this command.`,
+      { exitCode: EXIT_CONFIGURATION },
+    );
+  }
   const ignored = installed.failure === undefined
     ? lostKeys(installed.output, target.output)
     // A broken installation must remain replaceable, but cannot say which keys it uses.
@@ -49,6 +57,15 @@ export async function checkTargetVersion(
       exitCode: EXIT_CONFIGURATION,
     },
   );
+}
+
+/** Whether units would stop within stop-grace. The key force-unmount came with the release that uses their own limits. */
+export function losesUnitLimits(installed: readonly string[], target: readonly string[]): boolean {
+  const usesLimits = (lines: readonly string[]) =>
+    lines.some((line) => line.startsWith(`${KEYS.jobmanagerForceUnmount.name}: `));
+  const keys = settingsInUse(target).map(({ key }) => key);
+  return usesLimits(installed) && !usesLimits(target) && keys.includes(KEYS.jobmanagerUnits.name) &&
+    !keys.includes(KEYS.jobmanagerStopTimeout.name);
 }
 
 /** The keys that are set and have an effect in one output of `check-config`, but not in the other. */

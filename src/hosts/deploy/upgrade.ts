@@ -4,7 +4,7 @@ import { monitorCluster, reportOldServers } from "../cluster_monitor.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, Host } from "../host.ts";
 import type { Operation } from "../installation.ts";
-import { isProgramStopped } from "../maintenance.ts";
+import { loadProgramStop } from "../maintenance.ts";
 import {
   daemonName,
   type Restarter,
@@ -72,7 +72,7 @@ export class Upgrade {
         await deployment.forEach((target, print) => saveChangedFiles(target, { sums, print }));
       }
       await deployment.switch({
-        isProgramStopped: await isProgramStopped(configuration, operation.signal),
+        programStop: await loadProgramStop(configuration, operation.signal),
       });
     } finally {
       deployment.printSummary();
@@ -127,7 +127,7 @@ export class Upgrade {
     );
     await deployment.switch({
       isPartial: true,
-      isProgramStopped: await isProgramStopped(this.#options.configuration, operation.signal),
+      programStop: await loadProgramStop(this.#options.configuration, operation.signal),
     });
     // Otherwise `deploy-cluster.sh --rollback` would return to the failed version.
     await deployment.forEach(({ host, session }) =>

@@ -30,7 +30,7 @@ export async function compareFiles(
   for (const [name, body] of Object.entries(bodies)) {
     const old = (await findConfFile(confDir, name))?.text;
     const example = (await findConfFile(exampleDir, name))?.text;
-    if (old?.includes(header(body))) {
+    if (old !== undefined && isGeneratedFrom(old, body)) {
       files.push({ name, text: old, isKept: true });
     } else if (old === undefined || old === example || isUnchanged(old)) {
       files.push({ name, text: `${header(body)}\n${body}`, isKept: false });
@@ -43,6 +43,11 @@ export async function compareFiles(
     `Nothing was written, because your changes to ${listed(edited)} in ${confDir} would be lost. ` +
       "Move these files away, or edit them yourself: --dry-run prints what init would write.",
   );
+}
+
+/** Whether init has written this body, even if the file was edited since. */
+export function isGeneratedFrom(text: string, body: string): boolean {
+  return text.includes(header(body));
 }
 
 /** The text of a file, if init has written it. */

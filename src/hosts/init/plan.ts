@@ -11,6 +11,7 @@ import {
   zooCfgTiming,
 } from "../../diagnosis/preflight/failover_timing.ts";
 import { type PlannedTiming, planTiming } from "./timing.ts";
+import { isGeneratedFrom } from "./generated_files.ts";
 
 /** The cluster that the user asks for. */
 export interface ClusterRequest {
@@ -45,6 +46,17 @@ const LOCAL_MASTERS = [WEB_PORT, WEB_PORT + 1].map((port) => ({ host: "localhost
 
 /** Assigns daemons to the hosts, and returns the configuration files. */
 export function planCluster(request: ClusterRequest): ConfFiles {
+  const files = planFiles(request, { writesStopTimeout: true });
+  // Units have their own limits. Before 0.5.0 they had not, and a repeated call must recognize that file.
+  const isKept = !hasSetting(request.settings, KEYS.jobmanagerUnits) ||
+    isGeneratedFrom(request.previous ?? "", files["flink-conf.yaml"]);
+  return isKept ? files : planFiles(request, { writesStopTimeout: false });
+}
+
+function planFiles(
+  request: ClusterRequest,
+  { writesStopTimeout }: { writesStopTimeout: boolean },
+): ConfFiles {
   const { clientPort, witness } = request;
   const masters = request.masters.length > 0 ? request.masters : LOCAL_MASTERS;
   const masterHosts = distinct(masters);
@@ -64,7 +76,7 @@ export function planCluster(request: ClusterRequest): ConfFiles {
     [KEYS.highAvailability.name, "zookeeper"],
     [KEYS.quorum.name, servers.map((host) => formatHostPort({ host, port: clientPort })).join()],
     [KEYS.sessionTimeout.name, duration(timing.sessionTimeoutMs)],
-    ...timing === USUAL_TIMING ? [] : timingSettings(timing),
+    ...timing === USUAL_TIMING ? [] : timingSettings(timing, { writesStopTimeout }),
     [KEYS.clusterId.name, "/cluster_one"],
     [KEYS.storageDir.name, masterHosts.length > 1 ? "zookeeper:" : "state/recovery"],
     [KEYS.managed.name, "true"],
@@ -105,13 +117,17 @@ function keepsDefaults({ failoverMs, previous }: ClusterRequest): boolean {
 
 function timingSettings(
   { tickTimeMs, stopGraceMs, addressRemoval }: Timing & Partial<PlannedTiming>,
+  { writesStopTimeout }: { writesStopTimeout: boolean },
 ): [key: string, value: string][] {
   const settings: [{ name: string }, string | false | undefined][] = [
     [KEYS.tickTime, duration(tickTimeMs)],
     [KEYS.failsafe, "true"],
     [KEYS.jobmanagerStopGrace, stopGraceMs !== undefined && duration(stopGraceMs)],
     // It would otherwise follow the grace period.
-    [KEYS.jobmanagerStopTimeout, stopGraceMs !== undefined && duration(STOP_TIMEOUT_MS)],
+    [
+      KEYS.jobmanagerStopTimeout,
+      writesStopTimeout && stopGraceMs !== undefined && duration(STOP_TIMEOUT_MS),
+    ],
     [KEYS.virtualIpRemoval, addressRemoval],
   ];
   return settings.flatMap(([{ name }, value]) => value ? [[name, value]] : []);

@@ -4,8 +4,9 @@ import { HostCalls, type HostNote, mergeNotes } from "../host_calls.ts";
 import { masterdCommand, type Operation } from "../installation.ts";
 import { runShell } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { installOptions, NEEDS_RESTART } from "./install.ts";
+import { DAEMONS_RUNNING, installOptions, NEEDS_RESTART } from "./install.ts";
 import { findUnits } from "./unit.ts";
+import { listed } from "../../base/text/phrases.ts";
 
 /** An operation on the units of all hosts. */
 export interface UnitOperation extends Operation {
@@ -22,6 +23,7 @@ async function changeUnits(
   const { listHosts, installation, commandOf = masterdCommand } = operation;
   const calls = new HostCalls(operation);
   const pending: string[] = [];
+  const running: Host[] = [];
   const hosts = await listHosts();
   const notes: Record<"print" | "printError", HostNote[]> = { print: [], printError: [] };
   const printNotes = (): void => {
@@ -41,12 +43,22 @@ async function changeUnits(
         if (line.endsWith(NEEDS_RESTART)) pending.push(line.split(" ")[0]!);
         const method = stream === "output" ? "print" : "printError";
         const isNote = stream === "output" || /^(\[WARN\]|masterd: warning:)/.test(line);
-        if (!operation.output.isBrief || !isNote) output[method](line);
+
+        if (line.includes(DAEMONS_RUNNING)) running.push(host);
+        else if (!operation.output.isBrief || !isNote) output[method](line);
         else if (!line.endsWith(NEEDS_RESTART)) notes[method].push({ host, text: inCommon(line) });
       },
     });
     return failure;
   }).finally(printNotes);
+  if (
+    running.length > 0 && hosts.every((host) => running.includes(host) || !calls.failureOf(host))
+  ) {
+    const names = hosts.filter((host) => running.includes(host)).map(({ name }) => name);
+    throw new OperationError(
+      `${DAEMONS_RUNNING} on ${listed(names)}. Run masterd stop-cluster, and repeat this command.`,
+    );
+  }
   if (calls.exitCode !== 0) calls.printSummary();
   return { exitCode: calls.exitCode, pending };
 }

@@ -38,8 +38,17 @@ done`;
 const STOP_REFUSAL = "[ERROR] The program is stopped, and that version would start it. " +
   "Run masterd program start first.";
 
+const PARTIAL_STOP_REFUSAL = "[ERROR] Some units are stopped, and that version would stop all. " +
+  "Run masterd program start or masterd program stop first.";
+
 /** A step of a deployment that fails if the version in `directory` ignores `masterd program stop`. */
-export function requireStopSupport(directory: string): string {
+export function requireStopSupport(directory: string, { unit }: { unit?: string }): string {
+  if (unit !== undefined) {
+    return `if [[ $(${quoted(directory)}/masterd program --help 2>&1) != *"--unit "* ]]; then
+  echo ${quoted(PARTIAL_STOP_REFUSAL)} >&2
+  exit 1
+fi`;
+  }
   return `if ! ${quoted(directory)}/masterd program --help &>/dev/null; then
   echo ${quoted(STOP_REFUSAL)} >&2
   exit 1

@@ -37,6 +37,8 @@ import {
 
 /** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
 export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
+/** Begins the refusal of a host to remove its units, which the caller prints once for all hosts. */
+export const DAEMONS_RUNNING = "Daemons are running";
 
 type Settings = Omit<DaemonSettings, "kind">;
 type Setup = Omit<UnitSetup, "servers"> & { readonly systemd: Systemd };
@@ -130,7 +132,7 @@ export async function removeUnits(
   if (busy.length > 0) {
     const user = busy[0]!.systemd.scope === "user" ? " --user" : "";
     throw new OperationError(
-      `Daemons are running. To stop those of this host: systemctl${user} stop ` +
+      `${DAEMONS_RUNNING}. To stop those of this host: systemctl${user} stop ` +
         busy.map(({ name }) => name).join(" "),
     );
   }

@@ -214,13 +214,13 @@ export async function stopUnitsAndInstances(
   { isAll, name }: { isAll: boolean; name?: string },
   settings: DaemonSettings,
 ): Promise<void> {
-  const { kind, host, timeouts: { stopMs, releaseMs }, output } = settings;
+  const { kind, host, timeouts: { stopMs, unitStopMs = stopMs, releaseMs }, output } = settings;
   const { running } = await selectUnits(isAll ? undefined : name, settings);
   let unclean: Unit | undefined;
   for (const unit of running.toReversed().slice(0, isAll ? undefined : 1)) {
     output.print(`Stopping ${kind} daemon on host ${host} (${unit.name}).`);
     const stop = () =>
-      unit.systemd.control(["stop", unit.name], { timeoutMs: stopMs + releaseMs })
+      unit.systemd.control(["stop", unit.name], { timeoutMs: unitStopMs + releaseMs })
         .catch((cause) => {
           throw new OperationError(`Cannot stop ${unit.name}: ${cause.message}`, { cause });
         });

@@ -67,7 +67,8 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
     feed.changed();
   };
   journal.onEntry(() => feed.changed());
-  const journalWriter = new JournalWriter({ journal, role, pause });
+  const hasUnits = options.configuration.jobmanager.command?.units !== undefined;
+  const journalWriter = new JournalWriter({ journal, role, pause, hasUnits });
   const others = election === undefined ? [] : [election.watch, election.recorder];
   return {
     observer: observeTogether([journalWriter, ...others, feed], logger),

@@ -23,6 +23,7 @@ import {
 export interface JournalWriterOptions {
   journal: Journal;
   role: () => Role;
+  hasUnits?: boolean;
   /** The pause of failovers, if they are paused. */
   pause: LatestValue<Pause | undefined>;
 }
@@ -85,7 +86,15 @@ export class JournalWriter implements MasterObserver {
     await runTogether([
       (signal) => this.#follow("leader", leader, leaderNote, signal),
       (signal) => this.#follow("connection", connection, connectionNote, signal),
-      (signal) => command ? this.#follow("command", command, commandNote, signal) : aborted(signal),
+      (signal) =>
+        command
+          ? this.#follow(
+            "command",
+            command,
+            (now, before) => commandNote(now, before, this.#options),
+            signal,
+          )
+          : aborted(signal),
       (signal) => this.#follow("pause", pause, pauseNote, signal),
       (signal) => this.#workers.run(signal),
     ], signal);

@@ -71,33 +71,37 @@ export function connectionNote(
 export function commandNote(
   command: CommandState,
   before: CommandState | undefined,
+  { hasUnits = false } = {},
 ): Note | undefined {
+  const subject = hasUnits ? "the units are" : "the command is";
   if (command.kind === before?.kind && isReady(command) === isReady(before)) return undefined;
   switch (command.kind) {
     case "idle":
-      return before && { message: "the command is not running" };
+      return before && { message: `${subject} not running` };
     case "starting":
-      return { message: "the command is starting", details: { restarts: command.restarts } };
+      return { message: `${subject} starting`, details: { restarts: command.restarts } };
     case "running": {
       const { pid, restarts } = command;
-      const fact = command.isReady ? "is ready" : "is running, but not ready yet";
-      return { message: `the command ${fact}`, details: { pid, restarts } };
+      const fact = command.isReady ? "ready" : "running, but not ready yet";
+      return { message: `${subject} ${fact}`, details: { pid, restarts } };
     }
     case "standby":
       return { message: "the command runs as a hot standby", details: { pid: command.pid } };
     case "stopping":
-      return { message: "the command is stopping", details: { pid: command.pid } };
+      return { message: `${subject} stopping`, details: { pid: command.pid } };
     case "waiting": {
       const { pauseMs, restarts, reason } = command;
       return {
-        message: "the command exited, and will be restarted",
+        message: `${hasUnits ? "a unit failed" : "the command exited"}, and will be restarted`,
         details: { pauseMs, restarts, ...(reason && { reason }) },
       };
     }
     case "cooling-down": {
       const { coolDownMs, reason } = command;
       return {
-        message: "the command failed, and is cooling down",
+        message: hasUnits
+          ? "the units failed, and are cooling down"
+          : "the command failed, and is cooling down",
         details: { reason, coolDownMs },
       };
     }

@@ -15,6 +15,7 @@ import { FILES_LEFT_BEHIND } from "../../diagnosis/rules/files_rules.ts";
 import { invalidDaemons, isDrift } from "../../diagnosis/rules/drift_rules.ts";
 import { SERVICE_DOWN } from "../../diagnosis/rules/program_rules.ts";
 import { withoutMaintenance } from "../../diagnosis/rules/maintenance_rules.ts";
+import { UNIT_CHANGING } from "../../diagnosis/rules/program_unit_rules.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
 const MAX_PROBLEMS = 100;
@@ -65,8 +66,10 @@ export interface Observation {
   isIsolated?: boolean;
 }
 
-/** The failure of a notification must not cause another. An outage without a cause is left to `findingsOf()`. */
-const REPORTED_RULES = RULES.filter((rule) => rule !== NOTIFY_FAILING && rule !== SERVICE_DOWN);
+/** The failure of a notification must not cause another. An outage without a cause is left to `findingsOf()`. logrotate reloads units every night. */
+const REPORTED_RULES = RULES.filter((rule) =>
+  ![NOTIFY_FAILING, SERVICE_DOWN, UNIT_CHANGING].includes(rule)
+);
 const NAMING_FAILED_NODES = new Set([
   "masters-missing",
   "masters-disconnected",

@@ -13,6 +13,7 @@ export interface Reports {
   /** Only until it is published. */
   electedAt?: number;
   command?: CommandReport;
+  hasUnits?: boolean;
   hostCheck?: HostCheckStatus;
   address?: Defect;
   watchdog?: DefectText;
@@ -45,10 +46,17 @@ const REASONS = {
   "unhealthy": "its command failed its health checks",
 } as const;
 
+const UNIT_REASONS = {
+  "crash-loop": "its units keep failing",
+  "cannot-start": "its units cannot be started",
+  "not-ready": "its units were not ready in time",
+  "unhealthy": "its units failed their health checks",
+} as const;
+
 /** All defects of a master. Causes precede their effects, because the status shows the first of equals. */
 export function defectsOf(reports: Reports): Defect[] {
   const { isElected, electedAt = -Infinity, command, runDirectory } = reports;
-  const failure = command && commandDefect(command, isElected);
+  const failure = command && commandDefect(command, reports);
   // What would only hinder a takeover is no reason to stop a service that runs, but it can explain a failure.
   const hindering = isElected && !failure
     ? []
@@ -116,12 +124,12 @@ function addressDefect({ address, command }: Reports): Defect | undefined {
 
 function commandDefect(
   { state, isReloading, unfinished, kept }: CommandReport,
-  isElected: boolean,
+  { isElected, hasUnits }: Reports,
 ): Defect | undefined {
   const failure = isElected && "reason" in state ? state.reason : undefined;
   // Each restart repeats the cleanup, so a leader first uses up its attempts.
   if (unfinished !== undefined && (failure || !isElected)) {
-    const reason = `its last command may still be active: ${unfinished}`;
+    const reason = `its ${hasUnits ? "units" : "last command"} may still be active: ${unfinished}`;
     return { level: "barred", cause: "command", reason };
   }
   if (!isElected && state.kind === "waiting") {
@@ -134,7 +142,9 @@ function commandDefect(
   return failure && {
     level: "down",
     cause: "command",
-    reason: isLeaseLate ? `its command was ${STOPPED_FOR_LEASE}` : REASONS[failure],
+    reason: isLeaseLate
+      ? `its ${hasUnits ? "units were" : "command was"} ${STOPPED_FOR_LEASE}`
+      : (hasUnits ? UNIT_REASONS : REASONS)[failure],
     isPending,
     needsCoolDown: true,
     isSuspect: true,

@@ -13,7 +13,9 @@ export interface OwnFitnessOptions {
   settings: () => { priority: number; coolDownMs?: number };
   /** What the parts of this master report at the moment. */
   defects: () => readonly Defect[];
-  command: () => Pick<LeaderCommand, "showCoolDown" | "endCoolDown"> | undefined;
+  command: () =>
+    | Pick<LeaderCommand, "showCoolDown" | "endCoolDown"> & Partial<Pick<LeaderCommand, "program">>
+    | undefined;
   /** Aborts at the next `masterd program start`. */
   nextStart: () => AbortSignal | undefined;
   /** A module cannot let a master go last, so that one stays out of the election instead. */
@@ -65,6 +67,10 @@ export class OwnFitness implements FitnessSource {
     }
     if (error) defects.push({ level: "down", cause: "host", reason: error });
     return defects;
+  }
+
+  waitsForUnit(): boolean {
+    return this.#options.command()?.program?.report?.unitStep !== undefined;
   }
 
   get worst(): Defect | undefined {

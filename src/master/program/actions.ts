@@ -196,9 +196,7 @@ async function startResult(
   }
   const failure = commandFailure(commandOf({ command: { ...state } })!);
   return failed(
-    `the program fails (${failure}); read ${
-      command.program.isProcess ? commandLog("") : "the journal of that unit (journalctl -u)"
-    }`,
+    `the program fails (${failure}); read ${commandLog("", command.program.report)}`,
   );
 }
 

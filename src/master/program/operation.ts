@@ -12,10 +12,13 @@ import type { ProgramAction } from "../../election/program/records.ts";
 import { openZooKeeper } from "../../coordination/command_session.ts";
 import { markOperation } from "../../coordination/planned_operation.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
+import { followUnits } from "../../switchover/target_check.ts";
 
 export interface OperationOptions {
   action: ProgramAction;
   reason: string | undefined;
+  /** For a stop: the first unit to stop, as the operator has written it. */
+  unit?: string;
   isForced: boolean;
   skipsValidation?: boolean;
   actor: Actor;
@@ -32,9 +35,21 @@ const MAX_REASON = 300;
  */
 export async function operateProgram(
   configuration: Configuration,
-  { action, reason, isForced, skipsValidation, actor, timeoutMs, logger, signal }: OperationOptions,
+  options: OperationOptions,
 ): Promise<ProgramResult> {
+  const { action, reason, isForced, skipsValidation, actor, timeoutMs, logger, signal } = options;
   const { zookeeper, jobmanager: { command }, rest: { bindPort } } = configuration;
+  const { units } = command ?? {};
+  const unit = options.unit === undefined
+    ? undefined
+    : units?.find((name) => [options.unit, `${options.unit}.service`].includes(name));
+  if (options.unit !== undefined && unit === undefined) {
+    const fact = units ? `which lists ${units.join(" ")}` : "which is not set";
+    return {
+      outcome: "refused",
+      message: `${JSON.stringify(options.unit)} is not in masterd.jobmanager.units, ${fact}`,
+    };
+  }
   const masters = action === "stop" ? await electedMasters(configuration) : [];
   const configured = masters.map(({ host, ports }) => ({
     name: nameOf({ host, port: ports[0] }),
@@ -48,13 +63,14 @@ export async function operateProgram(
   await recordAction(zk, `program ${action}`, {
     zookeeper,
     createsCluster: action === "stop" && isForced,
-    detail: reason,
+    detail: unit === undefined ? reason : [unit, reason].filter(Boolean).join(": "),
     actor,
     logger,
     signal,
   });
   await markOperation(zk, { zookeeper, logger, signal });
   const electionMs = 2 * (zookeeper.sessionTimeoutMs + zookeeper.tickTimeMs);
+  await using clock = units && timeoutMs === undefined ? followUnits(zk, configuration) : undefined;
   return await controlProgram(zk, action, {
     layout: electionLayout(zookeeper.namespace),
     acl: nodeAcl(zookeeper),
@@ -62,6 +78,7 @@ export async function operateProgram(
       since: new Date().toISOString(),
       by: `${actor.by}@${actor.from}`,
       reason: reason?.slice(0, MAX_REASON) || null,
+      unit,
     },
     configured,
     hasCommand: command !== undefined,
@@ -70,6 +87,7 @@ export async function operateProgram(
     skipsValidation,
     timeoutMs: timeoutMs ??
       switchoverTimeoutMs(command) + electionMs + 2 * (command?.validate?.timeoutMs ?? 0),
+    now: clock?.now,
     electionMs,
     signal,
   });

@@ -21,6 +21,7 @@ const STATUSES = { "done": 200, "refused": 409, "failed": 502, "not-completed": 
 const BODY_LIMITS = { maxBytes: 4096, timeoutMs: 10_000 };
 const Body = v.strictObject({
   reason: v.optional(v.string()),
+  unit: v.optional(v.string()),
   force: v.optional(v.boolean()),
   validate: v.optional(v.boolean()),
 });
@@ -63,11 +64,15 @@ async function operate(
   if (body === undefined) {
     throw new RequestError(400, 'The body is not {"reason": "text", "force": false} or {}');
   }
-  const { reason, force: isForced = false } = body;
+  const { reason, unit, force: isForced = false } = body;
+  if (unit !== undefined && action !== "stop") {
+    throw new RequestError(400, "Only a stop takes a unit");
+  }
   try {
     return await operateProgram(configuration(), {
       action,
       reason,
+      unit,
       isForced,
       skipsValidation: body.validate === false,
       actor,

@@ -43,7 +43,8 @@ export class ProgramService extends ProgramFollower {
       participant: formatHostPort({ host: address.host, port: address.webuiPort }),
       hasCommand: command !== undefined,
       validationMs: () => command?.settings.validate?.timeoutMs,
-      onWanted: (wanted) => command?.switch.set(wanted),
+      units: command?.settings.units,
+      onWanted: (wanted, fromUnit) => command?.switch.set(wanted, fromUnit),
       act: async (request, signal) => {
         const reply = await actOn(command, request, { validation, state, readOutput, signal });
         if (request.action === "reload" && reply.outcome === "done") {

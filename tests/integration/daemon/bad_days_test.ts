@@ -50,7 +50,7 @@ Deno.test("the only master leads again after a crash, but its replacement needs 
   assert.match(JSON.stringify(first), /the former host of localhost:\d+ may still lead/);
   for (const view of ["status", "doctor"]) {
     const text = (await home.run(view)).text.replace(/\s+/g, " ");
-    assert.match(text, /reset-failsafe --force`; .* runs the command twice/);
+    assert.match(text, /reset-failsafe --force`; .* runs the program twice/);
   }
   assert.equal((await home.run("reset-failsafe", "--force")).code, 0);
   await replacement.waitForLine(PUBLISHED);

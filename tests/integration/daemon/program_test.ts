@@ -66,6 +66,11 @@ Deno.test("operators control the program without a failover", async (test) => {
     await bothQueued();
   });
 
+  await test.step("--unit is refused without units, and for other actions", async () => {
+    assert.match(await program(a, "stop --unit db", 1), /"db" is not in masterd.jobmanager.units/);
+    assert.match(await program(a, "start --unit db", 64), /only with stop/);
+  });
+
   await test.step("a reload reaches the program behind a shell, once", async () => {
     const [pid] = await pids(a, "starts");
     const text = await program(b, "reload");

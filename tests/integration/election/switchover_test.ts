@@ -1,13 +1,20 @@
 import assert from "node:assert/strict";
 import { joinPath, type ZooKeeper } from "#zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
-import { encodeRequest } from "../../../src/election/switchover/documents.ts";
+import {
+  decodeRequest,
+  encodeRequest,
+  MAX_SWITCHOVER_MS,
+} from "../../../src/election/switchover/documents.ts";
 import { until } from "../../support/until.ts";
 import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { layout, openSession, TestElection } from "./test_election.ts";
 import { Master, type MasterFaults, requestSwitchover } from "./switchover_master.ts";
 import { LeadershipLog } from "./leadership_log.ts";
+import { SwitchoverReader } from "../../../src/election/switchover/state_reader.ts";
+import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
+import { monotonicNow } from "../../../src/base/clock.ts";
 
 const ROUNDS = shortOrFull(10, 50);
 const PORTS = [8081, 8082, 8083] as const;
@@ -305,3 +312,12 @@ async function request(election: TestElection, { timeoutMs }: { timeoutMs: numbe
   const data = encodeRequest({ id: crypto.randomUUID(), target, from: FIRST, timeoutMs });
   await observer.create(path, data, { mode: "ephemeral" });
 }
+
+Deno.test("a request of 0.5.0 that waits for units outlasts its timeout", async () => {
+  await using election = await TestElection.start();
+  const stored =
+    '{"format":1,"id":"7","target":{"participant":"b:1","latchName":"x"},"from":"a:1","timeoutMs":1,"waitsForUnits":true}';
+  const request = decodeRequest(new TextEncoder().encode(stored))!;
+  const reader = new SwitchoverReader(election.observer, { layout, logger: SILENT_LOGGER });
+  assert.ok(reader.deadlineOf(request) > monotonicNow() + MAX_SWITCHOVER_MS);
+});

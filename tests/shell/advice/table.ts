@@ -30,6 +30,7 @@ export const TABLE: Table = {
   elsewhere: {
     "integration/cli/znode_test.ts": ["wrong-acl", "zombie-in-queue"],
     "packages/unit_fit.sh": ["unit-mismatch"],
+    "packages/unit_cases/cases/operations.sh": ["drop-in-outdated", "unit-unprotected"],
     "packages/advice.sh": [
       ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
       ...["removed-master", "servers-missing", "unlisted-masters", "virtual-ip-unusable"],
@@ -48,5 +49,6 @@ export const TABLE: Table = {
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
+    disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
   `.trim().split(/\s+/),
 };

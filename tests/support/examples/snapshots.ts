@@ -42,6 +42,8 @@ export interface Reported {
   hostProblems?: MasterStatus["hostProblems"];
   cannotLead?: string;
   units?: UnitStatus[];
+  /** Any other fields. */
+  status?: Partial<MasterStatus>;
   unitMismatch?: { problems: string[]; isUserUnit: boolean };
   filesLeftBehind?: string[];
   hasOutdatedUnit?: boolean;
@@ -114,6 +116,7 @@ export function reports(more: Reported = {}): MasterAnswer & { kind: "master" } 
     ...(more.notifyProblem && { notifyProblem: more.notifyProblem }),
     ...(stateAccess === undefined ? {} : { stateAccess }),
     ...(rejectedWorkers === undefined ? {} : { rejectedWorkers }),
+    ...more.status,
   };
   return { kind: "master", status };
 }

@@ -27,7 +27,10 @@ Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", asy
     assert.match(problems[0]!.message, /at least 21 s/);
     const own = Object.values(KEYS).map(({ name }) => name)
       .filter((name) => SHOWN.test(name) && !OF_SOME_STORAGE.test(name));
-    assert.deepEqual(own.filter((name) => !loaded.places.has(name)), [KEYS.jobmanagerUnits.name]);
+    assert.deepEqual(own.filter((name) => !loaded.places.has(name)), [
+      KEYS.jobmanagerUnits.name,
+      KEYS.jobmanagerForceUnmount.name,
+    ]);
     assert.deepEqual(loaded.configuration.jobmanager.command?.argv, [
       "java",
       "-jar",

@@ -22,9 +22,55 @@ Program and addresses:
       anyway, which risks a second mount and the loss of unsaved files.
   unit-on-standby:
     meaning: >-
-      A [listed unit](units.md) is active on a host whose master has not started it, for example
-      after `mount`. Two hosts may be using the same data.
+      A [listed unit](units.md), or one that depends on it, is active on a host whose master has
+      not started it, for example after `mount`. Two hosts may be using the same data. Only a
+      listed unit stops rolling restarts and upgrades.
     remedy: Stop the unit on that host with `systemctl stop`, and check the data.
+  disk-held:
+    meaning: >-
+      The elected master starts no unit, because the kernel of another master's host still has the
+      file system of a listed mount.
+    remedy: >-
+      On that host, end the processes that `fuser -vm DEVICE` lists, and run `umount --all-targets
+      DEVICE`. The units then start. `masterd program start --force` ends the wait, but a second
+      mount can destroy the file system.
+  unit-changing:
+    meaning: >-
+      systemd is restarting, reloading or stopping a listed unit on the leader, for example for a
+      package upgrade.
+    remedy: >-
+      Wait. If it lasts, read `journalctl -u UNIT` on the leader.
+  unit-escaped:
+    meaning: >-
+      The main process of a unit is outside the unit's cgroup, so it could survive a failover.
+      `su` causes that by opening a login session.
+    remedy: >-
+      Set `User=` in the unit instead. Restart the unit, and check that the old process has ended.
+  unit-unsafe:
+    meaning: >-
+      Setup would refuse a unit as it is now, for example after an edit of the unit or of
+      `/etc/fstab`. masterd still runs it.
+    remedy: >-
+      Make the change that the finding names, and run `systemctl daemon-reload`.
+  unit-unprotected:
+    meaning: >-
+      A unit depends on a listed one, but has no drop-in file that keeps it from starting on a
+      standby. It was probably installed after the setup.
+    remedy: >-
+      Run `masterd install-units`.
+  drop-in-outdated:
+    meaning: >-
+      The drop-in file of a unit differs from the one that this version would write.
+    remedy: >-
+      Run `masterd install-units`.
+  port-taken-on-standby:
+    meaning: >-
+      A process on a standby has held the port of the health check for 10 to 20 s, so the program
+      may not start there. With an HTTP check, this is reported only while the leader's own
+      program has that port, because a proxy may run on all hosts. Hot standbys are not checked.
+    remedy: >-
+      Stop that process, and find out what has started it. For example, certbot's nginx plugin
+      starts nginx without systemd.
   command-untracked:
     meaning: >-
       A master cannot be sure to find and kill all processes of its command. After a crash, one of

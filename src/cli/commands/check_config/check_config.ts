@@ -15,6 +15,7 @@ import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exi
 import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
 import { describeServers, serverLine } from "../../local_servers.ts";
+import { checkUnitLimits } from "../../../diagnosis/preflight/unit_limits.ts";
 
 const REMOVALS = {
   kernel:
@@ -46,6 +47,7 @@ export async function checkConfig(context: CommandContext): Promise<number> {
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
     { warnings: [...await checkAccess(loaded), ...ofServer] },
+    { warnings: await checkUnitLimits(loaded.configuration, { signal }) },
     online,
   ]);
   const problems = findings.problems.toSorted(byPlace);

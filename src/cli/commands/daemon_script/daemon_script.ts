@@ -124,6 +124,7 @@ export async function settingsFor(
     environment,
     timeouts: readTimeouts(environment, {
       shutdownTimeoutMs: configuration.shutdownTimeoutMs,
+      waitsForUnits: kind === "standalonesession" && configuration.shutdownWaitsForUnits,
       hookMs: configuration.jobmanager.command?.afterStop?.timeoutMs,
     }),
     output: context,

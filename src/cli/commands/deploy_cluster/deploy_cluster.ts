@@ -3,7 +3,7 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { clusterHosts, deployConfiguration, deployTo } from "../../../hosts/deploy/deploy.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { configuredMasters } from "../../../hosts/host.ts";
-import { isProgramStopped } from "../../../hosts/maintenance.ts";
+import { loadProgramStop } from "../../../hosts/maintenance.ts";
 import { requireSafeUnits } from "../../../hosts/program_units/protection.ts";
 import { completeUnits } from "../../../hosts/units/cluster_units.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -53,8 +53,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
     const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
       mode,
       isForced,
-      isProgramStopped: isRollback &&
-        await isProgramStopped(configuration, operation.signal),
+      programStop: isRollback ? await loadProgramStop(configuration, operation.signal) : undefined,
       isPartial: context.options.flag("partial"),
     });
     if (hasSwitched) {

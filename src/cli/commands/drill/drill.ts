@@ -28,6 +28,7 @@ import { configuredTarget, targetOf } from "../switchover/switchover.ts";
 import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
 import { validateSuccessors } from "../../../hosts/program_changes.ts";
+import { openUnitClock } from "../../../diagnosis/unit_clock.ts";
 
 const MAX_ROUNDS = 10_000;
 const MAX_TIMEOUT_SECONDS = 600;
@@ -86,7 +87,17 @@ async function run(
     if (failure !== undefined) return { kind: "bad", reason: failure };
     await using zk = await openZooKeeper(zookeeper, { signal });
     await recordAction(zk, "kill in a drill", { zookeeper, detail: leader.name, signal });
-    return await killRound(leader, { services, namespace, timeoutMs, restart, signal });
+    await using clock = request.timeoutMs === undefined
+      ? openUnitClock(cluster, configuration)
+      : undefined;
+    return await killRound(leader, {
+      services,
+      namespace,
+      timeoutMs,
+      now: clock?.now,
+      restart,
+      signal,
+    });
   };
   const switchOver = async (leader: DrilledLeader): Promise<RoundResult> => {
     // If the target already leads, the first standby takes over.

@@ -11,6 +11,7 @@ export interface KillRoundOptions {
   namespace: string;
   /** The timeout until there is a new leader. */
   timeoutMs: number;
+  now?: () => number;
   /** Restarts the killed master, unless a service manager does. */
   restart: (leader: DrilledLeader) => Promise<void>;
   kill?: (pid: number) => void;
@@ -39,7 +40,11 @@ export async function killRound(
   };
   const follow = (signal: AbortSignal) => successor(services, { leader, kill: killNow, signal });
   try {
-    const end = await abandonAfter(follow, { act: `The failover of ${name}`, timeoutMs });
+    const end = await abandonAfter(follow, {
+      act: `The failover of ${name}`,
+      timeoutMs,
+      now: options.now,
+    });
     if (end === undefined) return { kind: "bad", reason: `${name} had already lost leadership` };
     return doneRound("kill", leader, end);
   } catch (error) {

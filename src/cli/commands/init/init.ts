@@ -52,6 +52,7 @@ import { SYSTEM } from "../../../os/own_program.ts";
 import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
 import { type Host, listedMasters, type MasterDaemon } from "../../../hosts/host.ts";
+import { parseUnitNames } from "../../../config/values/unit_names.ts";
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
@@ -86,6 +87,8 @@ export async function init(context: CommandContext): Promise<number> {
     ...planCluster(planned),
   };
   if (options.flag("dry-run")) {
+    const units = new Map(request.settings).get(KEYS.jobmanagerUnits.name);
+    if (units !== undefined) parseUnitNames(units);
     for (const [name, body] of Object.entries(bodies)) {
       context.print(`==> ${join(confDir, name)} <==\n${body}`);
     }

@@ -22,6 +22,7 @@ import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
+import { followUnits } from "../../../switchover/target_check.ts";
 
 const SERVER_LIMIT_MS = 3000;
 
@@ -97,12 +98,17 @@ export async function enter(
   };
   const isForced = options.flag("force");
   const skipsValidation = options.flag("no-validate");
+  const isTimeoutExplicit = options.text("timeout") !== undefined;
+  await using clock = configuration.jobmanager.command?.units && !isTimeoutExplicit
+    ? followUnits(zk, configuration)
+    : undefined;
   return await enterMaintenance(zk, entry, {
     ...request,
+    now: clock?.now,
     isForced,
     async switchOver(to) {
       const onPlan = () => printError(printable(`switching over to ${to}`));
-      const isTimeoutExplicit = options.text("timeout") !== undefined;
+
       const asked = {
         to,
         timeoutMs,

@@ -27,8 +27,12 @@ export const PROGRAM: Declaration = {
   },
   options: {
     "reason": text("TEXT", "Reason, for the audit log; `masterd status` shows that of a stop"),
+    "unit": text(
+      "UNIT",
+      "Stops only this listed unit and those after it; the earlier ones run on the leader",
+    ),
     "force": flag(
-      "Stops although a master is down; reloads a program that seems not to handle the signal",
+      "Stops although a master is down; reloads a program that seems not to handle the signal; starts although another host has the disk, which risks a second mount",
     ),
     ...NO_VALIDATE,
     "timeout": text(
@@ -40,6 +44,7 @@ export const PROGRAM: Declaration = {
   examples: [
     ["program reload", "Let the program read its configuration again"],
     ['program stop --reason "repairing the data"', "Stop the service, but not the cluster"],
+    ["program stop --unit mariadb", "Stop the database, and keep its disk mounted"],
   ],
   permissions: { ...ELECTION_ACCESS, run: ["audit"] },
   load: async () => (await import("./program.ts")).program,

@@ -25,11 +25,14 @@ export async function program(context: CommandContext): Promise<number> {
   if (action === undefined) {
     throw new UsageError(`write reload, restart, stop or start, not ${JSON.stringify(word)}`);
   }
+  const unit = options.text("unit");
+  if (unit !== undefined && action !== "stop") throw new UsageError("--unit works only with stop");
   const timeoutMs = options.durationMs("timeout");
   const configuration = requireZooKeeper(await loadFor(context), "masters get no requests");
   const request = {
     action,
     reason: options.text("reason"),
+    unit,
     isForced: options.flag("force"),
     skipsValidation: options.flag("no-validate"),
     actor: { by: await currentUser() ?? `uid ${Deno.uid()}`, from: Deno.hostname() },

@@ -214,7 +214,11 @@ function unitTable(snapshot: ClusterSnapshot, style: Style): string[] {
     unit,
   ) => [
     unit,
-    ...masters.map(({ status }) => status.units?.find(({ name }) => name === unit)?.state),
+    ...masters.map(({ status }) =>
+      status.unitStep?.unit === unit
+        ? status.unitStep.kind
+        : status.units?.find(({ name }) => name === unit)?.state
+    ),
   ]);
   return rows.length === 0
     ? []
@@ -369,6 +373,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     command: command?.kind ?? null,
     commandPid: command?.pid,
     units: answer.status.units,
+    unitStep: answer.status.unitStep,
     protection: command?.protection,
     commandMemoryBytes: command?.memoryBytes,
     ...facts,

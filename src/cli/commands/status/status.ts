@@ -29,6 +29,7 @@ import { showWaiting, waitOf } from "./waiting.ts";
 import { watchCluster } from "./watching.ts";
 import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
 import { replyText } from "../../../election/program/records.ts";
+import { openUnitClock } from "../../../diagnosis/unit_clock.ts";
 
 /** Prints the status of the whole cluster. */
 export async function status(context: CommandContext): Promise<number> {
@@ -41,11 +42,12 @@ export async function status(context: CommandContext): Promise<number> {
       await watchCluster(cluster, { isJson: options.flag("json"), context, signal });
       return interruption.exitCode ?? EXIT_OK;
     }
+    await using clock = context.waitsForUnits ? openUnitClock(cluster, configuration) : undefined;
     using line = new ProgressLine(context.terminal);
     const onStatus = (status: ClusterStatus) => showWaiting(status, line);
     const status = waitMs === undefined
       ? await collectStatus(cluster, { signal })
-      : await waitUntilHealthy(cluster, { waitMs, onStatus, signal });
+      : await waitUntilHealthy(cluster, { waitMs, now: clock?.now, onStatus, signal });
     line.show("");
     const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
     print(status, context);

@@ -42,7 +42,7 @@ const WAIT_SECONDS = "120";
 export async function install(caller: CommandContext): Promise<number> {
   const options = unitOptions(caller);
   if (caller.options.flag("local")) return await installHere(options, caller);
-  const context = { ...caller, isBrief: true };
+  const context = { ...caller, isBrief: true, waitsForUnits: true };
   let pending: readonly string[] = [];
   const code = await startCluster(withOption(context, "wait", WAIT_SECONDS), async (operation) => {
     pending = await requireUnits(options, operation);

@@ -731,6 +731,57 @@ export const SITUATIONS: readonly [
     /srv.mount on b$/,
   ],
   [
+    "unit-escaped",
+    withStandby({
+      status: { unitProblems: [{ kind: "escaped", unit: "x.service", detail: "is odd" }] },
+    }),
+    /: on b, x.service is odd$/,
+  ],
+  [
+    "unit-unsafe",
+    withStandby({
+      status: { unitProblems: [{ kind: "unsafe", unit: "x.service", detail: "is odd" }] },
+    }),
+    /: on b, x.service is odd$/,
+  ],
+  [
+    "unit-unprotected",
+    withStandby({
+      status: { unitProblems: [{ kind: "unprotected", unit: "x.service", detail: "is odd" }] },
+    }),
+    /: on b, x.service is odd$/,
+  ],
+  [
+    "drop-in-outdated",
+    withStandby({
+      status: { unitProblems: [{ kind: "outdated", unit: "x.service", detail: "is odd" }] },
+    }),
+    /: on b, x.service is odd$/,
+  ],
+  ["unit-changing", {
+    masters: [leading("a:8081", { units: [{ name: "x.service", state: "changing" }] })],
+  }, /stopping x.service on a:8081$/],
+  ["disk-held", {
+    election: election({ leader: undefined }),
+    masters: [
+      master(
+        "a:8081",
+        reports({
+          status: { awaitedDisks: [{ unit: "srv.mount", device: "/dev/sdb", master: "b:8081" }] },
+        }),
+      ),
+    ],
+  }, /b:8081 still has .*`umount --all-targets .dev.sdb`.*`masterd program start --force`/],
+  [
+    "port-taken-on-standby",
+    withStandby({
+      status: {
+        checkPort: { port: 80, network: "b", isOfProgram: true, stranger: "nginx (PID 7)" },
+      },
+    }),
+    /nginx \(PID 7\) holds port 80 .* b:8081$/,
+  ],
+  [
     "unit-mismatch",
     withStandby({ unitMismatch: { problems: ["lacks CAP_NET_ADMIN"], isUserUnit: false } }),
     /the unit of b:8081 lacks CAP_NET_ADMIN$/,

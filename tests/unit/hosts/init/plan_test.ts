@@ -5,6 +5,7 @@ import {
   type ConfFiles,
   planCluster,
 } from "../../../../src/hosts/init/plan.ts";
+import { editedText } from "../../../../src/hosts/init/generated_files.ts";
 
 function plan(hosts: string[], more: Partial<ClusterRequest> = {}): ConfFiles {
   const masters = hosts.map((host) => ({ host }));
@@ -59,4 +60,14 @@ Deno.test("planCluster() writes values that are read back unchanged", async () =
     const text = plan([], { settings: [["some.key", value]] })["flink-conf.yaml"];
     assert.equal((await parseFlinkConf(text, "file")).entries.at(-1)!.value, value);
   }
+});
+
+Deno.test("planCluster() limits no unit, but keeps a file in which 0.4.0 did", () => {
+  const settings = [["masterd.jobmanager.units", "db"]] as const;
+  const text = plan(["a", "b", "c"], { settings })["flink-conf.yaml"];
+  assert.doesNotMatch(text, /\.(stop|ready)-timeout/);
+  const old = text.replace(/stop-grace.*\n/, "$&masterd.jobmanager.stop-timeout: 90 s\n");
+  assert.notEqual(old, text);
+  const previous = `${editedText(undefined, () => old)}# An edit\n`;
+  assert.equal(plan(["a", "b", "c"], { settings, previous })["flink-conf.yaml"], old);
 });

@@ -24,7 +24,7 @@ Deno.test("units are the program, and their cleanup counts as after-stop", async
 Deno.test("other kinds of units, patterns, commands and hot standbys are refused", async () => {
   for (
     const [text, message] of [
-      ["shop.target", /neither a service nor a mount/],
+      ["shop.target", /list its services instead/],
       ["a*", /not the name of a unit/],
       ["../a", /not the name of a unit/],
       ["a a.service", /listed twice/],

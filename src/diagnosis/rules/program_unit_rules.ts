@@ -1,0 +1,105 @@
+/** Findings about the systemd units of the program. Those about masterd's own units are in unit_rules.ts. */
+
+import { listed } from "../../base/text/phrases.ts";
+import { quoted } from "../../base/text/shell_word.ts";
+import type { UnitProblem } from "../../supervisor/units/unit_status.ts";
+import { judgeService } from "../service.ts";
+import { actingLeader, answering, type ClusterSnapshot } from "../snapshot.ts";
+import { commandLog } from "./command.ts";
+import { type Rule, rule, some, WAIT } from "./finding.ts";
+
+export const DISK_HELD: Rule = rule({
+  name: "disk-held",
+  severity: "critical",
+  isLong: true,
+  isTransient: true,
+  when: (snapshot) => answering(snapshot).find(({ status }) => status.awaitedDisks?.length),
+  // `masterd status` prints no advice.
+  sentence: ({ name, status: { awaitedDisks: disks = [] } }) => {
+    const facts = disks.map(({ master, device, unit }) =>
+      `${master} still has ${device} (${unit})`
+    );
+    const commands = new Set(
+      disks.map(({ device }) => `\`umount --all-targets ${quoted(device)}\``),
+    );
+    return `${name} starts no unit, because ${
+      listed(facts)
+    }. End the users of the disk there, and run ${listed([...commands])}; ` +
+      "or run `masterd program start --force`, which risks a second mount";
+  },
+  advice: () =>
+    "As root on that host, `fuser -vm DEVICE` lists the users, and `grep DEVICE /proc/*/mounts` finds mounts in other namespaces. " +
+    "The units start as soon as the disk is free. A second mount can destroy the file system",
+  explains: ["no-leader", "slow-start", "program-starting", "remarks"],
+});
+
+/** Replaces "All is well" while the service is degraded. */
+export const UNIT_CHANGING: Rule = rule({
+  name: "unit-changing",
+  severity: "warning",
+  isTolerated: true,
+  isTransient: true,
+  when: (snapshot) => {
+    const leader = actingLeader(snapshot);
+    const units = some(leader?.status.units?.filter(({ state }) => state === "changing") ?? []);
+    return leader && units && judgeService(snapshot).state === "degraded"
+      ? { ...leader, units }
+      : undefined;
+  },
+  sentence: ({ name, units }) =>
+    `systemd is restarting, reloading or stopping ${
+      listed(units.map(({ name }) => name))
+    } on ${name}`,
+  advice: ({ name, status }) => `${WAIT} read ${commandLog(name, status)}`,
+});
+
+/** Earlier releases accepted all of this, so it must not stop an upgrade. */
+const TOLERATED = { severity: "warning", isTolerated: true, isLong: true } as const;
+
+export const UNIT_PROBLEM_RULES: readonly Rule[] = [
+  rule({
+    name: "unit-escaped",
+    ...TOLERATED,
+    when: (snapshot) => describeProblems(snapshot, "escaped"),
+    sentence: (facts) => `A process could survive a failover: ${facts}`,
+    advice: () =>
+      "Set User= in the unit instead of calling su, runuser or sudo. Then restart it, and check that the old process has ended",
+  }),
+  rule({
+    name: "unit-unsafe",
+    ...TOLERATED,
+    when: (snapshot) => describeProblems(snapshot, "unsafe"),
+    sentence: (facts) => `A unit cannot fail over safely: ${facts}`,
+    advice: () => "Correct that on each of those hosts, and run `systemctl daemon-reload` there",
+  }),
+  rule({
+    name: "unit-unprotected",
+    ...TOLERATED,
+    when: (snapshot) => describeProblems(snapshot, "unprotected"),
+    sentence: (facts) => `A unit could start on a standby: ${facts}`,
+    advice: () => "Run `masterd install-units`",
+  }),
+  rule({
+    name: "drop-in-outdated",
+    ...TOLERATED,
+    when: (snapshot) => describeProblems(snapshot, "outdated"),
+    sentence: (facts) => `The protection of a unit is outdated: ${facts}`,
+    advice: () => "Run `masterd install-units`",
+  }),
+];
+
+/** States a problem that several hosts share once. */
+function describeProblems(
+  snapshot: ClusterSnapshot,
+  kind: UnitProblem["kind"],
+): string | undefined {
+  const found = answering(snapshot).flatMap(({ host, status: { unitProblems = [] } }) =>
+    unitProblems.filter((one) => one.kind === kind).map(({ unit, detail }) => ({
+      host,
+      fact: `${unit} ${detail}`,
+    }))
+  );
+  return [...Map.groupBy(found, ({ fact }) => fact)]
+    .map(([fact, same]) => `on ${listed(same.map(({ host }) => host).sort())}, ${fact}`).sort()
+    .join("; ") || undefined;
+}
