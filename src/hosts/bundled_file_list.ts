@@ -36,6 +36,7 @@ import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "te
 import DOCS_COMMANDS_MD from "../../docs/commands.md" with { type: "text" };
 import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
 import DOCS_DEVELOPMENT_MD from "../../docs/development.md" with { type: "text" };
+import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
 import DOCS_EMBEDDED_ZOOKEEPER_MD from "../../docs/embedded-zookeeper.md" with { type: "text" };
 import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
@@ -163,6 +164,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/commands.md": DOCS_COMMANDS_MD,
   "docs/configuration.md": DOCS_CONFIGURATION_MD,
   "docs/development.md": DOCS_DEVELOPMENT_MD,
+  "docs/disks.md": DOCS_DISKS_MD,
   "docs/embedded-zookeeper.md": DOCS_EMBEDDED_ZOOKEEPER_MD,
   "docs/failover.md": DOCS_FAILOVER_MD,
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
