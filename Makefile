@@ -62,6 +62,7 @@ packages: ## Builds .deb, .rpm and npm packages in dist; SIGNING_KEY=FILE signs 
 	@tools/build/packages.sh
 
 test-packages: ## Installs, upgrades and removes the packages in Debian 12 with systemd; needs root
+	@tests/packages/disks.sh
 	@tests/packages/run.sh
 	@tests/packages/cluster.sh
 

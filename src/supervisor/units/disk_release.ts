@@ -48,8 +48,9 @@ export async function releaseDisk(
   const isForced = options.isForced && !mountsOf(device).some((mount) => mount.path === "/");
   const killed = new Set<number>();
   for (let before = "";;) {
-    if (isForced) await unmountAll(device, options);
-    else if (isMounted()) await unmount([path], { signal });
+    const hasUnmounted = isForced
+      ? await unmountAll(device, options)
+      : isMounted() && await unmount([path], { signal });
     if (await isFree()) return undefined;
     const users = await findDiskUsers(device, signal);
     const victims = users.filter(({ pid }) => isForced && !isSpared(pid));
@@ -64,7 +65,7 @@ export async function releaseDisk(
     // Without a visible cause, the kernel is probably writing the last data.
     const isExiting = [...killed].some((pid) => readProcess(pid)?.isAlive);
     const now = isExiting || victims.length > 0 ? "" : describeHolders(device, { path, users });
-    if (now !== "" && now === before) return now;
+    if (now !== "" && now === before && !hasUnmounted) return now;
     before = now;
   }
 }
@@ -91,21 +92,36 @@ function treeOf(device: BlockDevice, all = readMounts()): { own: Mount[]; below:
   return { own, below };
 }
 
+/** Returns whether it has removed a mount. Of several on one path, each call removes one. */
 async function unmountAll(
   device: BlockDevice,
   { path, isLast, logger, signal }: DiskReleaseOptions,
-): Promise<void> {
+): Promise<boolean> {
   const { own, below } = treeOf(device);
+  let hasUnmounted = false;
   for (const mount of [...below, ...own].filter((mount) => isLast || isBelow(mount.path, path))) {
-    // An earlier unmount may have taken it along, and its path may now lead to a mount of the host.
-    if (!readMounts().some(({ id }) => id === mount.id)) continue;
+    // An earlier unmount may have taken it along. Its path may then lead to a mount of the host, as if it is hidden.
+    const all = readMounts();
+    if (!all.some(({ id }) => id === mount.id) || isHidden(mount, all)) continue;
     const isDone = below.includes(mount)
       ? await detach(mount, { device, signal })
       : await unmount([mount.path], { signal });
     if (isDone && mount.path !== path) {
       logger.warn("removed a mount that uses the disk", { path: mount.path });
     }
+    hasUnmounted ||= isDone;
   }
+  return hasUnmounted;
+}
+
+/** Whether a later mount covers a directory above it. */
+function isHidden({ id, parentId, path }: Mount, all: readonly Mount[]): boolean {
+  const parent = all.find((other) => other.id === parentId && other.id !== id);
+  if (parent === undefined) return false;
+  return isHidden(parent, all) ||
+    all.some((other) =>
+      other.parentId === parentId && other.path !== path && isBelow(path, other.path)
+    );
 }
 
 /**
@@ -176,13 +192,14 @@ function describeHolders(
   const namespaces = own.length > 0
     ? []
     : otherMountNamespaces().filter((pid) => mountsOf(device, readMounts(pid)).length > 0);
-  const holders = listed([
-    ...users.map(({ pid }) => pid).sort((one, other) => one - other).map(nameOf),
-    ...[...own, ...below].filter((mount) => mount.path !== path).map((mount) =>
+  // A list is cut short, and many processes must not hide a mount.
+  const holders = [
+    users.map(({ pid }) => pid).sort((one, other) => one - other).map(nameOf),
+    [...own, ...below].filter((mount) => mount.path !== path).map((mount) =>
       `the mount ${mount.path}`
     ),
-    ...namespaces.map((pid) => `the mount namespace of ${nameOf(pid)}`),
-  ]);
+    namespaces.map((pid) => `the mount namespace of ${nameOf(pid)}`),
+  ].map((names) => listed(names)).filter(Boolean).join(" and ");
   if (own.some((mount) => mount.path === path)) {
     return `${path} is still mounted${holders && `, and used by ${holders}`}`;
   }
