@@ -121,10 +121,10 @@ export class HostUnits implements Survey {
     signal: AbortSignal,
   ): Promise<string | undefined> {
     const known = this.#members?.find((member) => member.name === name);
-    if (known && (!isUnitStopped(unit) || this.isPresent(known))) return known.disk;
-    const source = blockSourceOf(
-      isUnitStopped(unit) ? unit : await this.#readMountUnit(name, signal),
-    );
+    const source = known && !isUnitStopped(unit)
+      ? known.disk
+      : blockSourceOf(isUnitStopped(unit) ? unit : await this.#readMountUnit(name, signal));
+    // Each time, because the boot can mount a file system of the host after the master has started.
     for (const path of source && this.system.findDisk(source)?.paths || []) {
       if (path === "/") return undefined;
       if (this.listed.map(mountPointOf).includes(path)) continue;
