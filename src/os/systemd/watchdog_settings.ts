@@ -7,8 +7,11 @@ import { abandonAfter } from "../../base/async/abortable.ts";
  */
 export const WATCHDOG_SETTINGS = ["WatchdogSignal=SIGCONT", "TimeoutAbortSec=1ms"] as const;
 
-/** Whether the watchdog of a unit kills all its processes, or why not. systemd has the settings since version 243. */
-export type WatchdogReach = "all" | "outdated-unit" | "old-systemd";
+/**
+ * Whether the watchdog of a unit kills all its processes, or why not. systemd has the settings since version 243. Since
+ * version 258, `systemctl freeze` suspends the watchdog (systemd's pull request 38528).
+ */
+export type WatchdogReach = "all" | "outdated-unit" | "old-systemd" | "unless-frozen";
 
 const QUERY_LIMIT_MS = 30_000;
 
@@ -20,7 +23,8 @@ export async function readWatchdogReach(
   if (!unit) return undefined;
   const args = [
     // Otherwise, newer versions of systemctl report their own exit.
-    ...["-u", "NOTIFY_SOCKET", "systemctl", MANAGERPID === "1" ? "--system" : "--user"],
+    ...["-u", "NOTIFY_SOCKET", "sh", "-c", '"$0" --version; exec "$0" "$@"', "systemctl"],
+    MANAGERPID === "1" ? "--system" : "--user",
     ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec", "--", unit],
   ];
   return await abandonAfter(
@@ -29,15 +33,16 @@ export async function readWatchdogReach(
   ).then(({ stdout }) => watchdogReachOf(new TextDecoder().decode(stdout)), () => undefined);
 }
 
-/** Judges the output of `systemctl show`. */
+/** Judges the output of `systemctl --version` and `systemctl show`. */
 export function watchdogReachOf(properties: string): WatchdogReach | undefined {
   const { KillMode: mode, WatchdogSignal: signal, TimeoutAbortUSec: timeout } = Object.fromEntries(
     properties.split("\n").map((line) => line.split("=")),
   );
   const { SIGKILL, SIGCONT } = constants.signals;
   if (mode === undefined) return undefined;
-  if (mode === "control-group" && Number(signal) === SIGKILL) return "all";
+  const best = Number(/^systemd (\d+)/.exec(properties)?.[1]) >= 258 ? "unless-frozen" : "all";
+  if (mode === "control-group" && Number(signal) === SIGKILL) return best;
   if (timeout === undefined) return "old-systemd";
   const isCurrent = mode === "mixed" && Number(signal) === SIGCONT && timeout === "1ms";
-  return isCurrent ? "all" : "outdated-unit";
+  return isCurrent ? best : "outdated-unit";
 }

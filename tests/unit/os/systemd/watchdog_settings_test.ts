@@ -13,6 +13,11 @@ Deno.test("watchdogReachOf() tells whether the watchdog kills the command", () =
     ["KillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1min 30s\n", "outdated-unit"],
     ["KillMode=process\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n", "outdated-unit"],
     ["KillMode=mixed\n", "old-systemd"],
+    ["systemd 257 (257.8)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n", "all"],
+    [
+      "systemd 258 (258.1)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n",
+      "unless-frozen",
+    ],
     ["", undefined],
   ] as const;
   for (const [properties, reach] of cases) assert.equal(watchdogReachOf(properties), reach);
