@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # What a client of the same group of units loses under masterd and under Pacemaker, both with their defaults and
-# without fencing: `tools/bench.sh units [ROUNDS]`. Needs root, and the tarball in dist.
+# without fencing: `tools/bench.sh units [ROUNDS [DIRECTORY]]`. Needs root, and the tarball in dist. With the tarball of
+# another version in DIRECTORY, it also measures that one, and what the idle hosts of both versions need.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
@@ -11,7 +12,7 @@ source tests/packages/unit_group/group.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"' ERR
 trap remove_group_hosts EXIT
 
-readonly EXTRA_PACKAGE="postgresql-15 pacemaker pacemaker-cli-utils" ROUNDS="${1:-3}"
+readonly EXTRA_PACKAGE="postgresql-15 pacemaker pacemaker-cli-utils" ROUNDS="${1:-3}" OTHER="${2:-}" IDLE_S=60
 leader=
 
 masterd_settles() { run ./masterd status --wait=180; }
@@ -60,7 +61,7 @@ measure() { # PRODUCT FAULT
   [[ "$2" == crash ]] || wait_for 240 has_left "${leader}"
   is_served
   tail -n "+${first}" "${ROWS}" |
-    awk -v name="$*" 'NR > 1 && $2 - last > gap { gap = $2 - last } { last = $2 } END { printf "%s: %.1f s\n", name, gap / 1000 }'
+    awk -v name="$*" 'NR > 1 && $2 - last > gap { gap = $2 - last } { last = $2 } END { printf "%s: %.2f s\n", name, gap / 1000 }'
   [[ "$2" != host-loss ]] || boot "${leader}"
 }
 
@@ -71,10 +72,42 @@ measure_all() { # PRODUCT
   done
 }
 
+# Of the master and its release unit, and of systemd, which answers their questions.
+processor_us() { # HOST
+  cat "${cgroups}/$1"/{init.scope,system.slice/masterd*-{jobmanager,release}-*}/cpu.stat 2>/dev/null |
+    awk '/^usage_usec/ { sum += $2 } END { printf "%.0f", sum }' || true
+}
+
+private_kb() { # HOST
+  find "${cgroups}/$1" -regex '.*/masterd.*-\(jobmanager\|release\)-.*/cgroup.procs' -exec cat {} + |
+    xargs -I{} grep -s ^Pss_Anon /proc/{}/smaps_rollup | awk '{ sum += $2 } END { print sum }' || true
+}
+
+measure_idle() {
+  local n before=()
+  masterd_settles >/dev/null
+  sleep 20
+  for n in 1 2 3; do before[n]="$(processor_us "${n}")"; done
+  sleep "${IDLE_S}"
+  for n in 1 2 3; do
+    echo "idle host${n} (host$(active_host) leads): $(private_kb "${n}") kB," \
+      "$((($(processor_us "${n}") - before[n]) / 1000)) ms of processor time in ${IDLE_S} s"
+  done
+}
+
+measure_version() { # DIRECTORY
+  local n
+  install_group "$1" >/dev/null
+  run "./masterd --version | head -n 1"
+  [[ -z "${OTHER}" ]] || measure_idle
+  measure_all masterd
+  run "./masterd status --wait=180; ./masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units" >/dev/null
+  for n in 1 2 3; do on "${n}" rm -r /opt/masterd; done
+}
+
 create_group_hosts 0
 start_watchers
-install_group dist >/dev/null
-measure_all masterd
-run "./masterd status --wait=180; ./masterd stop-cluster; ./masterd remove-units" >/dev/null
+[[ -z "${OTHER}" ]] || measure_version "${OTHER}"
+measure_version dist
 install_pacemaker >/dev/null
 measure_all pacemaker
