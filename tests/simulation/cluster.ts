@@ -45,6 +45,8 @@ export interface Settings extends LeaseTerms {
   bindsAddress?: boolean;
   /** The time from the start of the command until it answers. */
   loadMs?: number;
+  /** What mounts the shared disk, if there is one. */
+  disk?: "units" | "hooks" | "hooks without a command";
 }
 
 export const HOSTS: readonly string[] = ["a", "b", "c", "d", "e", "f"];

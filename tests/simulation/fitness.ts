@@ -24,7 +24,7 @@ export function openFitness(
   const fitness = new OwnFitness({
     settings,
     defects: () => isOld ? [] : defectsOf(reportsOf(master)),
-    command: () => undefined,
+    command: () => master.holder?.command,
     nextStart: () => master.program?.nextStart,
     logger,
   });
@@ -35,7 +35,10 @@ export function openFitness(
     role,
     fitness,
     settings,
-    isCommandReady: () => isCommandReady(restarts.state),
+    isCommandReady: () => isCommandReady(master.holder?.command?.state.value ?? restarts.state),
+    get command() {
+      return master.holder?.command;
+    },
     saveFiles: (signal) => master.state?.saveFiles(signal),
     retest: (signal) => Promise.all([master.check?.retest(signal), master.virtualIps?.retest()]),
     async switchOver(to, options) {
@@ -63,7 +66,8 @@ function reportsOf(master: Master): Reports {
   const { cluster, name, role, restarts, check, virtualIps, state, services } = master;
   return {
     isElected: role.term !== undefined,
-    command: { state: restarts.state, isLeading: restarts.isLeading },
+    command: master.holder?.command?.report ??
+      { state: restarts.state, isLeading: restarts.isLeading },
     hostCheck: check?.status.value,
     address: virtualIps?.defect,
     requiredFile: cluster.isUnfit(name) ? MISSING : undefined,

@@ -1,5 +1,6 @@
 import type { MemberMemory, MemberStore } from "../../src/election/failsafe/member_store.ts";
 import { Kernel } from "./addresses.ts";
+import type { Machine } from "./holder.ts";
 import type { Master } from "./master.ts";
 import type { Defect } from "./restarts.ts";
 import type { StorageOutage } from "./storage.ts";
@@ -11,6 +12,7 @@ export class Host {
   readonly kernel: Kernel;
   /** Its latest process. */
   master: Master | undefined;
+  machine: Machine | undefined;
   defect: Defect | undefined;
   checkFailure: { until: number; hangs: boolean; isUnderLoad: boolean } | undefined;
   storageOutage: StorageOutage | undefined;

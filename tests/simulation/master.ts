@@ -16,12 +16,6 @@ import type { OwnFitness } from "../../src/master/policy/own_fitness.ts";
 import type { StateService } from "../../src/master/state/state_service.ts";
 import type { VirtualIps } from "../../src/supervisor/virtual_ip/virtual_ips.ts";
 import { MasterRole } from "../../src/master/role.ts";
-import {
-  changesAt,
-  type GuardEvent,
-  type GuardState,
-  nextGuardState,
-} from "../../src/supervisor/guard/guard_state.ts";
 import type { HostCheck } from "../../src/supervisor/health/host_check.ts";
 import { isStateError } from "../../src/state/errors.ts";
 import { StateStore } from "../../src/state/state_store.ts";
@@ -29,6 +23,8 @@ import { IPS, openVirtualIps } from "./addresses.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { openFitness, reviewAfterFailures } from "./fitness.ts";
+import { Command } from "./guards.ts";
+import { Holder } from "./holder.ts";
 import type { Host } from "./host.ts";
 import { openHostCheck } from "./host_checks.ts";
 import { Restarts } from "./restarts.ts";
@@ -39,35 +35,6 @@ import { LatestValue } from "../../src/base/async/latest_value.ts";
 
 export const NAMESPACE = "/flink/simulated";
 export const PORT = 8081;
-
-/** A command that ignores SIGTERM, under the real state machine of its guard. */
-export class Command {
-  state: GuardState = { kind: "idle" };
-  #wakesAt = Infinity;
-
-  constructor(readonly guard: Actor, readonly epoch: bigint, readonly onEnd: () => void) {}
-
-  get isActive(): boolean {
-    return this.state.kind === "running" || this.state.kind === "terminating";
-  }
-
-  handle(event: GuardEvent): void {
-    const { guard, state: before } = this;
-    this.state = nextGuardState(before, event, guard.now);
-    if (this.state.kind !== before.kind) {
-      guard.log(`command of epoch ${this.epoch}: ${this.state.kind}`);
-      if (!this.isActive) this.onEnd();
-    }
-    const at = changesAt(this.state);
-    if (at >= this.#wakesAt) return;
-    this.#wakesAt = at;
-    // The guard's timer and the kill take a moment.
-    guard.after((at - guard.now) / guard.clock.rate + guard.world.between(1, 20), () => {
-      if (this.#wakesAt === at) this.#wakesAt = Infinity;
-      this.handle({ kind: "time-passed" });
-    });
-  }
-}
 
 /** One process of a master: the real client, election and life cycle of a leader, without HTTP and child processes. */
 export class Master {
@@ -90,6 +57,8 @@ export class Master {
   readonly fitness: OwnFitness;
   readonly moves: AutomaticMoves;
   readonly restarts: Restarts;
+  /** Replaces `restarts` in a cluster with a shared disk. */
+  readonly holder: Holder | undefined;
   readonly role = new MasterRole(() => {});
   readonly #stopping = new AbortController();
   readonly #logger: Logger;
@@ -110,6 +79,7 @@ export class Master {
     const write = (line: string) => this.actor.log(line.slice(line.indexOf(" - ") + 3, -1));
     this.#logger = createLogger(name, { write });
     this.restarts = new Restarts(this, this.#logger);
+    this.holder = cluster.settings.disk && new Holder(this, this.#logger);
     ({ fitness: this.fitness, moves: this.moves } = openFitness(this, this.#logger));
     this.actor.after(0, () => this.#run().catch((error) => this.#failed(error)));
   }
@@ -162,14 +132,18 @@ export class Master {
     const { isPoweredOff } = this;
     this.powerOff();
     this.isPoweredOff = isPoweredOff;
-    network.stream(this.host.node, SERVERS[0]!, ensemble.actor)(() =>
-      ensemble.release(this.#sessionId)
-    );
+    const close = (): void =>
+      network.stream(this.host.node, SERVERS[0]!, ensemble.actor)(() =>
+        ensemble.release(this.#sessionId)
+      );
+    if (this.holder) this.holder.afterCrash(close);
+    else close();
   }
 
   async #run(): Promise<void> {
     const { signal } = this.#stopping;
     this.actor.log(`started as ${this.name}${this.isOld ? ", with an older version" : ""}`);
+    const command = this.holder && await this.holder.open();
     const services = this.services = this.#openServices();
     const { cluster, fitness, moves, isOld } = this;
     const logger = this.#logger;
@@ -200,7 +174,7 @@ export class Master {
       role: this.role,
       observer: { elected: () => this.cluster.elected(this) },
       workers: { open() {}, close() {} },
-      command: {
+      command: command ?? {
         standBy: () => new AsyncDisposableStack(),
         prepare() {},
         start: (leadership, options) =>
@@ -212,6 +186,7 @@ export class Master {
       },
       logger: this.#logger,
     }, signal).catch((error) => error === signal.reason || this.#failed(error));
+    if (command) await command[Symbol.asyncDispose]();
     await state?.[Symbol.asyncDispose]();
     await services[Symbol.asyncDispose]();
     this.actor.isDead = true;

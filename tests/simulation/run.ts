@@ -18,19 +18,30 @@
  * Every eighth seed also has saved files in a temporary directory, failing saves, and
  * forced operations. An orderly stop must lose no change silently, and masters may wait only for a
  * host that has newer files.
+ *
+ * With --disk, units or hooks mount a shared disk, and their cleanups fail or are slow. Then:
+ *
+ * - Nothing starts while another host has the disk, unless that host's leader could not stay. With
+ *   units, its disk must also resist force, and its master must be silent.
+ * - A leader that can stay kills no stranger, and a volume group outlasts its file system.
+ * - after-stop overlaps with neither the command nor before-start.
+ * - After a repair, one master serves, and the others hold nothing.
  */
 import { parseArgs } from "node:util";
-import { simulate } from "./random_faults.ts";
+import { simulateDisk } from "./disk_faults.ts";
+import { simulate as simulateCommand } from "./random_faults.ts";
 
 const HOUR_MS = 3_600_000;
-const { values } = parseArgs({
+const { values: { disk, ...values } } = parseArgs({
   args: Deno.args,
   options: {
     hours: { type: "string", default: "100" },
     from: { type: "string", default: "1" },
     seed: { type: "string" },
+    disk: { type: "boolean" },
   },
 });
+const simulate = disk ? simulateDisk : simulateCommand;
 
 async function replay(seed: number): Promise<boolean> {
   const { trace, violation } = await simulate(seed);
@@ -60,7 +71,11 @@ async function search(from: number, hours: number): Promise<boolean> {
   for (let seed = from; totals.hours < hours; seed++) {
     const { settings: { sessionTimeoutMs }, trace, violation, ...run } = await simulate(seed);
     if (violation !== undefined) {
-      console.log(`${violation}; replay it with: tools/faults.sh simulation --seed ${seed}`);
+      console.log(
+        `${violation}; replay it with: tools/faults.sh simulation ${
+          disk ? "--disk " : ""
+        }--seed ${seed}`,
+      );
       return false;
     }
     const count = (text: string | RegExp) => trace.filter((line) => line.match(text)).length;
@@ -91,7 +106,9 @@ async function search(from: number, hours: number): Promise<boolean> {
 }
 
 if (Object.values(values).some((value) => !/^\d+$/.test(value))) {
-  console.error("Usage: tools/faults.sh simulation [--hours N] [--from SEED] | --seed SEED");
+  console.error(
+    "Usage: tools/faults.sh simulation [--disk] {[--hours N] [--from SEED] | --seed SEED}",
+  );
   Deno.exit(64);
 }
 const { seed, from, hours } = values;

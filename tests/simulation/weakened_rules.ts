@@ -203,10 +203,65 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["[...attempts, move.to]", "attempts"],
     scenario: "fails whenever it leads",
   },
+  "a failed cleanup does not cancel a move": {
+    file: "../master/planned_stop.ts",
+    replace: ["!cancelsMove(this.#supervisor.holdings, move)", "true"],
+    scenario: "a busy mount cancels",
+  },
+  "a started command holds nothing": {
+    file: "../supervisor/holdings.ts",
+    replace: ['state.acquired === "anything" ||', ""],
+    scenario: "a broken leader stays",
+  },
+  "every failing hook keeps leadership": {
+    file: "../supervisor/holdings.ts",
+    replace: ['state.acquired === "anything" ||', "true ||"],
+    scenario: "a failed mount keeps no",
+  },
+  "a successful before-start does not cancel a move": {
+    file: "../supervisor/holdings.ts",
+    replace: ['state.acquired === "prepared" ||', ""],
+    scenario: "a failing hook cancels",
+  },
+  "a surviving hook allows a start": {
+    file: "../supervisor/holdings.ts",
+    replace: ["run.leftover.hasSurvivor", "false"],
+    scenario: "beside a surviving hook",
+  },
+  "a daemon stops during a release": {
+    file: "../master/command_release.ts",
+    replace: ["!isReleaseUnderWay(this.#supervisor.holdings)", "true"],
+    scenario: "keeps its lease during the flush",
+  },
+  "every cleanup uses force": {
+    file: "../supervisor/supervisor.ts",
+    replace: ["mustLeave(this.#holdings)", "true"],
+    scenario: "a busy mount cancels",
+  },
+  "only a guard uses force": {
+    file: "../supervisor/supervisor.ts",
+    replace: ["mustLeave(this.#holdings)", "false"],
+    scenario: "force frees the disk",
+  },
+  "a new leader ignores the disks of others": {
+    file: "../supervisor/units/disk_holders.ts",
+    replace: ["this.awaited.length === 0", "true"],
+    scenario: "waits for a master that has the disk",
+  },
+  "a holder of the disk is forgotten at once": {
+    file: "../supervisor/units/disk_holders.ts",
+    replace: ["MEMORY_MS = 10_000", "MEMORY_MS = 100"],
+    scenario: "waits for a master that has the disk",
+  },
+  "a resource does not wait for its file system": {
+    file: "../supervisor/units/cleanup.ts",
+    replace: ['held.kind === "mount" || remains.isUnderWay === true', "false"],
+    scenario: "a busy mount cancels",
+  },
 };
 
 export const VIOLATION =
-  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|files are lost|no working leader|clients are not served|moves do not become rare|a leader is unpublished|two hosts have an address|restart delays are ignored|An invariant is violated).*/;
+  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|the disk is not safe|files are lost|no working leader|clients are not served|moves do not become rare|a leader is unpublished|two hosts have an address|restart delays are ignored|An invariant is violated).*/;
 
 /** Runs Deno in this directory with an import map that replaces one module; returns its output. */
 export async function runWeakened(

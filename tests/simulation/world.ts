@@ -98,6 +98,11 @@ export class World implements Disposable {
     );
   }
 
+  /** The process whose code is running. */
+  get current(): Actor {
+    return this.#current;
+  }
+
   between(low: number, high: number): number {
     return low + (high - low) * this.#random.below(2 ** 32) / 2 ** 32;
   }

@@ -38,6 +38,7 @@ main() {
   stage "all rounds and variants" "${tools}/test/suite.sh" --campaigns
   [[ ! -e "${archive}" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${PWD}/${archive}"
   stage "simulation" "${faults}" simulation --hours "${hours}"
+  stage "simulation with a disk" "${faults}" simulation --disk --hours "$((hours / 10))"
   # A starved machine would itself be a fault, so groups that expect no failover have a stage of their own.
   stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}"
   stage "partitions and freezes" "${faults}" partition random frozen "${rounds[@]}"

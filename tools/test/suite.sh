@@ -15,8 +15,9 @@ cd -- "${tools}/.."
 source "${tools}/test/stages.sh"
 readonly quick="${PWD}/.cache/quick-starts"
 
+readonly simulations=(tests/simulation/{scenarios,holdings,units/{cleanup,group,members}}_test.ts)
 # These use the embedded server in both tiers, so the second tier does not repeat them.
-readonly first_tier_only=(tests/simulation/scenarios_test.ts
+readonly first_tier_only=("${simulations[@]}"
   tests/integration/daemon/{files,failsafe,state_recovery}_test.ts)
 
 # The caller may operate a real cluster from this shell.
@@ -169,7 +170,7 @@ operation_stages() {
 daemon_stages() {
   local files tested=("${first_tier_only[@]}")
   # A full run repeats them on Apache ZooKeeper.
-  [[ "${MASTERD_TEST_FULL:-}" != 1 ]] || tested=("${first_tier_only[0]}")
+  [[ "${MASTERD_TEST_FULL:-}" != 1 ]] || tested=("${simulations[@]}")
   mapfile -t files < <(find tests/{faults,simulation,differential,integration} -name '*_test.ts' \
     -not -path 'tests/integration/cli/*' | grep -vxF "${tested[@]/#/-e}" | sort)
   # In parallel, because most tests mostly wait for sessions to expire.

@@ -1,0 +1,170 @@
+/** The real LeaderCommand of a simulated master with a shared disk, and the rules that are checked at each of its steps. */
+import { delay } from "../../src/base/async/delay.ts";
+import type { Logger } from "../../src/base/log/logger.ts";
+import type { LeaderCommand } from "../../src/master/leader_command.ts";
+import type { DiskPeers } from "../../src/supervisor/units/disk_holders.ts";
+import { memberOf } from "../../src/supervisor/units/members.ts";
+import type { Remains, Workload } from "../../src/supervisor/workload/workload.ts";
+import { LIMIT } from "../support/fakes/guard.ts";
+import { AFTER_STOP_MS, Guards } from "./guards.ts";
+import type { Master } from "./master.ts";
+import { DISK, SHOP, Systemd } from "./systemd.ts";
+
+/** What outlasts a daemon. */
+export class Machine extends Systemd {
+  /** Its session file, which a guard locks during a release. */
+  workloads: Workload[] = [];
+  isLocked = false;
+  /** A hook that times out has mounted the disk; one that fails has not. */
+  beforeStart: ReturnType<Guards["beforeStart"]> = "succeeded";
+  afterStop: "works" | "fails" | "hangs" = "works";
+  /** Its leader could not stay: it was cut off, killed, stopped or forced to move. */
+  hadToLeave = false;
+  /** No force could free its disk in time. */
+  wasStuck = false;
+}
+
+/** The longest time from the question for the disks to the mount, with a systemd that answers. */
+const START_MS = 1000;
+
+export class Holder {
+  readonly machine: Machine;
+  command: LeaderCommand | undefined;
+  readonly #guards: Guards;
+  #openedAt = Infinity;
+
+  constructor(readonly master: Master, logger: Logger) {
+    const { host, actor, cluster } = master;
+    const machine = this.machine = host.machine ??= new Machine(cluster.world, SHOP, host.node);
+    for (const [name, unit] of Object.entries(SHOP)) machine.protect(memberOf(name, { unit }));
+    machine.onEvent = (event) => this.#check(event);
+    this.#guards = new Guards(actor, machine, logger);
+    this.#guards.onCommand = (command) => {
+      const isRestart = master.command?.epoch === command.epoch;
+      master.command = command;
+      cluster.commandStarted(master, { isRestart });
+    };
+    if (this.#hasUnits) return;
+    this.#guards.beforeStart = () => this.#beforeStart();
+    this.#guards.afterStop = () => this.#afterStop();
+  }
+
+  get isServing(): boolean {
+    const { master, machine } = this;
+    return master.isLeading && machine.isMounted("/srv") &&
+      (!this.#hasUnits || machine.active === "vg srv.mount db app");
+  }
+
+  async open(): Promise<LeaderCommand> {
+    const { machine, master: { cluster, name, restarts } } = this;
+    while (machine.isLocked) await delay(100, LIMIT);
+    const unfinished = await this.#guards.release(machine.workloads);
+    machine.workloads = unfinished ? [unfinished.workload] : [];
+    this.#openedAt = cluster.world.now;
+    const settings = this.#hasUnits
+      ? { units: Object.keys(SHOP) }
+      : { isPlaceholder: cluster.settings.disk !== "hooks" || undefined };
+    return this.command = this.#guards.open(settings, {
+      unfinished,
+      switch: restarts.switch,
+      onWorkload: (...all) => void (machine.workloads = all.flatMap((one) => one ?? [])),
+      peers: { others: () => cluster.configured.filter((other) => other !== name), ask: this.#ask },
+    });
+  }
+
+  afterCrash(closeSession: () => void): void {
+    const { machine } = this;
+    if (machine.isLocked) return;
+    machine.isLocked = true;
+    this.#guards.actor.after(0, async () => {
+      const remains = await this.#guards.release(machine.workloads);
+      machine.isLocked = false;
+      if (remains) return;
+      machine.workloads = [];
+      closeSession();
+    });
+  }
+
+  get #hasUnits(): boolean {
+    return this.master.cluster.settings.disk === "units";
+  }
+
+  readonly #ask: DiskPeers["ask"] = async (name, { signal }) => {
+    const other = this.master.cluster.masters.get(name)?.holder;
+    await delay(5, { signal });
+    if (!other || !this.#hasReached(other, 0)) throw new Error(`${name} does not answer`);
+    return other.command!.program.report.heldDisks ?? [];
+  };
+
+  #hasReached(other: Holder, forMs: number): boolean {
+    const { name, cluster: { network, world } } = this.master;
+    const since = world.now - forMs;
+    return !other.master.actor.isDead && other.#openedAt <= since &&
+      !network.wasCut(name, other.master.name, since);
+  }
+
+  #beforeStart(): Machine["beforeStart"] {
+    const { machine } = this;
+    if (this.#flushMs > 0) {
+      this.#violate("before-start runs beside an earlier attempt of after-stop");
+    }
+    if (machine.beforeStart !== "failed") {
+      machine.record("start", "hook");
+      machine.fileSystem().paths.add("/srv");
+    }
+    return machine.beforeStart;
+  }
+
+  /** What `runAfterStop()` makes of `! mountpoint /srv || umount /srv`. */
+  async #afterStop(): Promise<Remains | undefined> {
+    const { machine, machine: { afterStop } } = this;
+    const failed = { kind: "hook-failed", reason: "the after-stop hook failed" } as const;
+    const surviving = { ...failed, isUnderWay: true, hasSurvivor: true };
+    await delay(afterStop === "hangs" ? AFTER_STOP_MS : 20, LIMIT);
+    if (this.master.host.master!.command?.isActive) {
+      this.#violate("after-stop runs beside the command");
+    }
+    if (this.#flushMs > 0) return surviving;
+    if (afterStop === "hangs") return failed;
+    if (afterStop === "fails" || !machine.unmount(DISK, "/srv")) {
+      return { ...failed, hasHookExited: true };
+    }
+    await delay(Math.min(this.#flushMs, AFTER_STOP_MS), LIMIT);
+    return this.#flushMs > 0 ? surviving : undefined;
+  }
+
+  get #flushMs(): number {
+    return this.machine.fileSystem().flushedAt - this.machine.world.now;
+  }
+
+  #check(event: string): void {
+    const { machine, master: { cluster } } = this;
+    if (event === "killed shell" && !machine.hadToLeave) {
+      this.#violate("a leader that could stay kills a stranger");
+    }
+    if (event === "stopped vg" && machine.findDisk()) {
+      this.#violate("the volume group stops below its file system");
+    }
+    if (!event.startsWith("start")) return;
+    for (
+      const other of cluster.processes.map(({ holder }) => holder!).filter((one) => one !== this)
+    ) {
+      const { hadToLeave, wasStuck } = other.machine;
+      if (other.machine.hasProcesses("db")) {
+        this.#violate(`${event} beside the database of ${other.master.name}`);
+      }
+      if (!other.machine.findDisk()) continue;
+      // Once this host has begun, a master that returns cannot hold it back.
+      const couldAsk = event === "start vg" &&
+        machine.world.now > machine.actor.frozenUntil + START_MS &&
+        this.#hasReached(other, START_MS);
+      if (hadToLeave && (!this.#hasUnits || wasStuck && !couldAsk)) {
+        machine.actor.log("outside the guarantee: a second mount");
+      } else this.#violate(`${event} while ${other.master.name} has the disk`);
+    }
+  }
+
+  #violate(what: string): void {
+    this.machine.world.violate(`the disk is not safe on ${this.master.name}: ${what}`);
+  }
+}

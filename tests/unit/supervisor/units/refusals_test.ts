@@ -1,0 +1,94 @@
+import assert from "node:assert/strict";
+import {
+  type Refusal,
+  type UnitPlan,
+  unitRefusals,
+} from "../../../../src/supervisor/units/checks/refusals.ts";
+import { memberOf } from "../../../../src/supervisor/units/members.ts";
+import type { UnitProperties } from "../../../../src/supervisor/units/systemctl.ts";
+
+const [MOUNT, SERVICE] = ["srv-db.mount", "shop.service"];
+
+const PART = "part.service";
+const HOOK = { afterStop: ["docker", "kill", "shop"] } as const;
+const DOCKER = { ExecStart: "{ path=/usr/bin/docker ; argv[]=docker run --name shop image ; }" };
+const ONESHOT = { Type: "oneshot", RemainAfterExit: "yes" };
+
+function refusalOf(
+  name: string,
+  properties: UnitProperties,
+  plan: Partial<UnitPlan> = {},
+): Refusal | undefined {
+  const usual = {
+    Name: name,
+    Id: name,
+    LoadState: "loaded",
+    ActiveState: "inactive",
+    NoAuto: "yes",
+    ExecStart: "{ path=/opt/shop ; }",
+  };
+  const unit: UnitProperties = { ...usual, ...properties };
+  const facts = {
+    host: {},
+    members: [memberOf(name, { unit, anchor: name === PART ? SERVICE : name })],
+    units: new Map([[SERVICE, {}], [name, unit]]),
+    vital: new Map(unit.RequiredBy ? [[unit.RequiredBy, name]] : []),
+  };
+  return unitRefusals(facts, { units: [MOUNT, SERVICE], savedPaths: [], ...plan })[0];
+}
+
+Deno.test("unitRefusals() names what is unsafe, and what to do", () => {
+  const cases: [string, UnitProperties, RegExp, Partial<UnitPlan>?][] = [
+    [SERVICE, { LoadState: "not-found" }, /is missing/],
+    [SERVICE, { Id: "real.service" }, /list real.service/],
+    [SERVICE, { ActiveState: "active" }, /systemctl stop shop/],
+    [SERVICE, { UnitFileState: "enabled" }, /disable --now shop/],
+    [SERVICE, { Owner: "/opt/other/conf" }, /cluster of \/opt\/other/],
+    [
+      SERVICE,
+      { ...ONESHOT, ExecStart: "{ path=/bin/true ; }", ConsistsOf: PART },
+      /instead: part/,
+      HOOK,
+    ],
+    [SERVICE, { Type: "oneshot" }, /list its timer/],
+    [SERVICE, ONESHOT, /ExecStop=/],
+    [SERVICE, { RequiredBy: "ssh.service" }, /needed by ssh.service/],
+    ["ssh.service", {}, /every host/],
+    [SERVICE, { ResetsConditions: "/etc/zzz.conf" }, /can start on a standby/],
+    [MOUNT, { FstabOptions: "defaults" }, /next boot/],
+    [SERVICE, { RemainAfterExit: "yes" }, /--after-stop/],
+    [SERVICE, DOCKER, /--after-stop 'docker rm --force shop'/],
+    [SERVICE, { ...DOCKER, ...ONESHOT, ExecStop: "stop" }, /uses docker/],
+    [SERVICE, DOCKER, /uses docker/, { afterStop: ["systemctl", "stop", "shop"] }],
+    [PART, DOCKER, /belongs to shop.service, and uses docker/],
+    [SERVICE, { NoAutoMounts: `${MOUNT} other.mount` }, /requires other.mount/],
+    [MOUNT, { Requires: SERVICE }, /list that before it/],
+    [MOUNT, { NoAuto: undefined }, /noauto/],
+    [MOUNT, { Automount: "loaded" }, /automount/],
+    [MOUNT, { LazyUnmount: "yes" }, /LazyUnmount/],
+    [MOUNT, {}, /jobmanager.files/, { savedPaths: ["/srv/db/a"] }],
+    [MOUNT, { What: "/dev/sdb" }, /softdog/, { lacksWatchdogChoice: true }],
+  ];
+  for (const [name, properties, expected, plan] of cases) {
+    const { detail = "", isTolerated } = refusalOf(name, properties, plan) ?? {};
+    assert.match(detail, expected);
+    assert.ok(!isTolerated, detail);
+  }
+});
+
+Deno.test("unitRefusals() accepts what a cleanup can end", () => {
+  const cases: Parameters<typeof refusalOf>[] = [
+    [SERVICE, { Owner: "/conf", IsOwn: "yes", ActiveState: "active" }],
+    [SERVICE, DOCKER, HOOK],
+    [SERVICE, { ExecStart: "{ argv[]=podman run --cgroups=split image ; }" }],
+    [SERVICE, { ...ONESHOT, ExecStop: "stop", ConsistsOf: PART }],
+    [PART, { UnitFileState: "enabled", Type: "oneshot" }],
+    ["job.timer", {}],
+    [MOUNT, { What: "server:/db" }, { lacksWatchdogChoice: true }],
+  ];
+  for (const one of cases) assert.equal(refusalOf(...one), undefined);
+});
+
+Deno.test("unitRefusals() tolerates what a cluster of 0.4.0 already runs", () => {
+  assert.ok(refusalOf(SERVICE, { IsOwn: "yes", RequiredBy: "ssh.service" })?.isTolerated);
+});
