@@ -1,5 +1,6 @@
 /** Tests the release of disks against the kernel. disks.sh runs this file. */
 import assert from "node:assert/strict";
+import { createLogger } from "../../src/base/log/logger.ts";
 import { readMounts } from "../../src/os/mounts.ts";
 import { type DiskReleaseOptions, releaseDisk } from "../../src/supervisor/units/disk_release.ts";
 import { LINUX } from "../../src/supervisor/units/system.ts";
@@ -16,6 +17,8 @@ class Disk implements AsyncDisposable {
   readonly root = Deno.makeTempDirSync();
   readonly log = recordedLog();
   device = "";
+  /** The kernel detaches the loop device when this is closed, also if the test is killed. */
+  #handle: Deno.FsFile | undefined;
   readonly #pids: number[] = [];
 
   async create(type: string): Promise<void> {
@@ -23,7 +26,10 @@ class Disk implements AsyncDisposable {
     this.device = await this.sh(
       `truncate -s 300M image; mkfs.${type} -q image >&2; losetup --show -f image`,
     );
-    await this.sh(`mkdir disk other; mount ${this.device} disk; mkdir disk/dir`);
+    this.#handle = await Deno.open(this.device);
+    await this.sh(
+      `losetup -d ${this.device}; mkdir disk other; mount ${this.device} disk; mkdir disk/dir`,
+    );
   }
 
   async sh(script: string): Promise<string> {
@@ -79,9 +85,10 @@ class Disk implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    this.#handle?.close();
     this.#pids.filter(LINUX.isAlive).forEach((pid) => Deno.kill(pid, "SIGKILL"));
     await this.sh(
-      `mount --make-rprivate .; umount --lazy "$0"; rmdir "$0"; losetup -d ${this.device}`,
+      `mount --make-rprivate .; umount --lazy "$0"; rmdir "$0"`,
     );
   }
 }
@@ -145,6 +152,25 @@ test("a chroot goes without the host's /dev/pts or a sandbox's", async (disk) =>
   await disk.sh("mount --bind disk other; mount --rbind /dev disk/dir; mountpoint other/dir/pts");
   await disk.assertFreed();
   assert.deepEqual(ownMounts(), before);
+});
+
+test("a chroot also goes from the former root of a sandbox, as systemd 252 leaves it", async (disk) => {
+  await disk.sh("mkdir root; chown 7:8 other; chmod 1750 other");
+  await disk.start(
+    `${SANDBOX} sh -ec 'mount --rbind / root; cd root; mount --move . /; exec chroot . sleep $0'`,
+  );
+  await disk.sh("mount --bind disk other; mount --rbind /dev disk/dir");
+  await disk.assertFreed();
+  assert.equal(
+    await disk.sh("test -e /dev/pts/ptmx; echo $(stat -c %u:%g:%a other; ls -A)"),
+    "7:8:1750 disk image other root",
+  );
+});
+
+test("a release that runs out of time names what it has seen", async (disk) => {
+  const [pid, late] = [await disk.start("cd disk; exec sleep"), new AbortController()];
+  const logger = createLogger("test", { write: () => late.abort() });
+  await assert.rejects(disk.release({ logger, signal: late.signal }), new RegExp(`PID ${pid}`));
 });
 
 test("a hidden bind mount does not cost the mount that has its path now", async (disk) => {

@@ -2,7 +2,7 @@
 
 import { abortable } from "../../base/async/abortable.ts";
 import { poll } from "../../base/async/delay.ts";
-import type { Logger } from "../../base/log/logger.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { delegatedCgroup } from "../../os/cgroup.ts";
 import { findDiskUsers, isClaimed, otherMountNamespaces } from "../../os/disk_users.ts";
@@ -31,10 +31,22 @@ export interface DiskReleaseOptions {
 
 const ROUND = { timeoutMs: 50, intervalMs: 5 };
 
-/** Returns what keeps the disk, as soon as waiting cannot help. Rejects with the signal's reason. */
+/** Returns what keeps the disk, as soon as waiting cannot help. Rejects when the signal aborts. */
 export async function releaseDisk(
   source: string,
   options: DiskReleaseOptions,
+): Promise<string | undefined> {
+  let seen = "";
+  return await release(source, { ...options, onSeen: (holders) => seen = holders }).catch(
+    (error) => {
+      throw seen ? new Error(`${describeError(error)}; last seen: ${seen}`) : error;
+    },
+  );
+}
+
+async function release(
+  source: string,
+  options: DiskReleaseOptions & { onSeen: (holders: string) => void },
 ): Promise<string | undefined> {
   const { path, isLast, signal } = options;
   const device = findBlockDevice(source) ?? deviceAt(path);
@@ -47,12 +59,20 @@ export async function releaseDisk(
   // Whatever the configuration says, the users of the root file system are the whole host.
   const isForced = options.isForced && !mountsOf(device).some((mount) => mount.path === "/");
   const killed = new Set<number>();
+  const mountPoints = new Set([path, ...mountsOf(device).map((mount) => mount.path)]);
   for (let before = "";;) {
     const hasUnmounted = isForced
       ? await unmountAll(device, options)
       : isMounted() && await unmount([path], { signal });
     if (await isFree()) return undefined;
     const users = await findDiskUsers(device, signal);
+    signal.throwIfAborted();
+    const holders = describeHolders(device, { path, users });
+    options.onSeen(holders);
+    if (isForced && holders === "") {
+      await abortable(Promise.all([...mountPoints].map(renewMountPoint)), signal);
+      mountPoints.clear();
+    }
     const victims = users.filter(({ pid }) => isForced && !isSpared(pid));
     for (const { pid, name } of victims) {
       trySignal(pid, "SIGKILL");
@@ -64,7 +84,7 @@ export async function releaseDisk(
     if (await poll(isFree, Boolean, { ...ROUND, signal })) return undefined;
     // Without a visible cause, the kernel is probably writing the last data.
     const isExiting = [...killed].some((pid) => readProcess(pid)?.isAlive);
-    const now = isExiting || victims.length > 0 ? "" : describeHolders(device, { path, users });
+    const now = isExiting || victims.length > 0 ? "" : holders;
     if (now !== "" && now === before && !hasUnmounted) return now;
     before = now;
   }
@@ -144,6 +164,25 @@ async function detach(
   if (!await detachIn(1)) return false;
   if (isTree) await Promise.all(otherMountNamespaces().filter(hasCopy).map(detachIn));
   return true;
+}
+
+/**
+ * A sandbox of systemd 252 keeps its former root below the new one. No process sees or reaches that tree, so `detach()`
+ * leaves a copy of the disk in it. But the kernel drops the mounts of all namespaces on a directory that is replaced.
+ * That fails without harm unless the directory is empty.
+ */
+async function renewMountPoint(path: string): Promise<void> {
+  const old = `/proc/1/root${path}`;
+  const fresh = `${old}.masterd-${Deno.pid}`;
+  try {
+    const { uid, gid, mode } = await Deno.lstat(old);
+    await Deno.mkdir(fresh);
+    await Deno.chown(fresh, uid, gid);
+    await Deno.chmod(fresh, mode! & 0o7777);
+    await Deno.rename(fresh, old);
+  } catch {
+    await Deno.remove(fresh).catch(() => {});
+  }
 }
 
 function unmount(
