@@ -255,7 +255,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
   },
   "a resource does not wait for its file system": {
     file: "../supervisor/units/cleanup.ts",
-    replace: ['held.kind === "mount" || remains.isUnderWay === true', "false"],
+    replace: ['held.kind === "mount" || isUnderWay', "false"],
     scenario: "a busy mount cancels",
   },
 };

@@ -1,9 +1,11 @@
 /** Starts the listed units in their order, and stops them and their dependent units in reverse, under one guard. */
 
 import { abandonAfter } from "../../base/async/abortable.ts";
+import { delay } from "../../base/async/delay.ts";
+import { runTogether } from "../../base/async/run_together.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { describeError, type Logger } from "../../base/log/logger.ts";
-import type { RunContext } from "../command_options.ts";
+import type { RunContext, UnitLimits } from "../command_options.ts";
 import type { HostUnits } from "./host_units.ts";
 import {
   QUERY_TIMEOUT_MS,
@@ -14,12 +16,13 @@ import {
 } from "./jobs.ts";
 import { isListed, type Member, startsAtBoot, triggersOf } from "./members.ts";
 import { isSettled, isUnitStopped, unitCondition } from "./systemctl.ts";
-import type { StartedUnit } from "./unit_monitor.ts";
+import { type StartedUnit, type UnitFailure, UnitMonitor } from "./unit_monitor.ts";
 import { typeOf } from "./unit_name.ts";
 
 interface SequenceOptions {
   host: HostUnits;
   jobs: UnitJobs;
+  limits: () => UnitLimits;
   environment: RunContext["environment"];
   /** Called when a unit may have acquired something. */
   onStarted: () => void;
@@ -27,6 +30,9 @@ interface SequenceOptions {
   /** Aborts when the guard has cleaned up. */
   ended: AbortSignal;
 }
+
+/** A start that ends within this time costs no question about the earlier units. */
+const QUICK_START_MS = 1000;
 
 export class UnitSequence {
   /** The first units of the list. */
@@ -43,17 +49,18 @@ export class UnitSequence {
     this.#options = options;
   }
 
-  /** Whether the listed unit with this index was started, or is starting. */
+  /** Whether the listed unit with this index or a later one was started, is starting, or is not released. */
   mayRun(index: number): boolean {
-    return index < this.#opened;
+    return index < this.#opened ||
+      this.#options.host.listed.slice(index).some((name) => this.held.has(name));
   }
 
   /** Starts the first `count` units, unless they run. Needs a current survey. Rejects with the signal's reason. */
   async start(
     count: number,
     signal: AbortSignal,
-  ): Promise<StartFailure & { unit: string } | undefined> {
-    const { host, jobs, environment, onStarted } = this.#options;
+  ): Promise<StartFailure & UnitFailure | undefined> {
+    const { host, onStarted } = this.#options;
     // Nobody has watched the earlier units between two attempts.
     const ended = this.started.findIndex(({ name }) =>
       unitCondition(host.units.get(name)!) === "ended" && triggersOf(name, host).length === 0
@@ -63,13 +70,10 @@ export class UnitSequence {
       signal.throwIfAborted();
       this.held.delete(name);
       this.#opened = this.started.length + 1;
-      const failure = await Promise.try(() => {
-        host.gates.open(name, environment);
-        return jobs.start(host.member(name), signal);
-      }).catch((error) => ({ error: describeError(error), isLate: false }));
+      const failure = await this.#startNext(name, signal);
       if (!failure || signal.aborted || failure.isLate) onStarted();
       signal.throwIfAborted();
-      if (failure) return { ...failure, unit: name };
+      if (failure) return failure;
       const hadProcesses = typeOf(name) === "service" && host.system.hasProcesses(name);
       this.started.push({
         name,
@@ -91,10 +95,11 @@ export class UnitSequence {
     if (!this.mayRun(index)) return results;
     const anchors = host.listed.slice(index);
     this.#completed = Math.min(this.#completed, index);
-    this.#opened = index;
+    this.#opened = Math.min(this.#opened, index);
     try {
       anchors.forEach((name) => host.gates.beginClosing(name));
       const members = await this.#activeMembers(anchors);
+      anchors.forEach((name) => this.held.delete(name));
       const suspect = this.#lastService();
       let isMountHeld = false;
       for (const member of members.toReversed()) {
@@ -120,6 +125,28 @@ export class UnitSequence {
     }
     this.started.splice(index);
     return results;
+  }
+
+  /** A start can take long, so this also returns the failure of an earlier unit. Never rejects. */
+  async #startNext(
+    unit: string,
+    signal: AbortSignal,
+  ): Promise<StartFailure & UnitFailure | undefined> {
+    const { host, jobs, environment, limits } = this.#options;
+    let own: StartFailure | undefined;
+    let earlier: UnitFailure | undefined;
+    const start = async (signal: AbortSignal): Promise<void> => {
+      host.gates.open(unit, environment);
+      own = await jobs.start(host.member(unit), signal);
+    };
+    const watch = async (signal: AbortSignal): Promise<void> => {
+      await delay(QUICK_START_MS, { signal });
+      earlier = await new UnitMonitor(this.started, { host, limits }).untilFailure(signal);
+    };
+    await runTogether(this.started.length > 0 ? [start, watch] : [start], signal)
+      .catch((error) => own = { error: describeError(error), isLate: false });
+    if (earlier) return { ...earlier, isLate: false };
+    return own && { ...own, unit, error: `${unit} has not started: ${own.error}` };
   }
 
   /** Includes units that were installed or started since the last survey, if systemd names them in time. */

@@ -116,15 +116,15 @@ test("a crash restarts the unit and those after it", SHOP, async (host) => {
   assert.equal(await host.eventsAfter(3000), "killed db, stopped app, start db, start app");
 });
 
-test("a unit that dies while a later one starts is not shown as active", {
+test("a unit that dies while a later one starts is restarted", {
   ...PAIR,
   "app.service": { startMs: MINUTE },
 }, async (host) => {
   await host.elect();
   await pass(1000);
   host.kill("db");
-  await pass(15_000);
-  assert.ok(host.hasProcesses("db") || !host.states.startsWith("active"), host.states);
+  assert.equal(await host.eventsAfter(3000), "start db, start app, killed db, start db, start app");
+  assert.match(JSON.stringify(host.command.status), /db.service has failed/);
 });
 
 test(
@@ -210,7 +210,6 @@ test("a repeated partial stop releases a mount that was busy", SHOP, async (host
   host.fileSystem().user = "shell";
   await assert.rejects(host.stop("srv.mount"));
   host.fileSystem().user = undefined;
-  await pass(15_000);
   await host.stop("srv.mount");
   assert.equal(host.active, "vg");
 });
