@@ -13,6 +13,8 @@ const TICK_MS = 10;
 
 interface Usage {
   megabytes: number;
+  /** The part of ZooKeeper's JVM. */
+  javaMegabytes: number;
   /** The processes lock the same pages, so this is the most that one of them has locked. */
   lockedMegabytes: number;
   cpuMs: number;
@@ -29,7 +31,10 @@ export async function printFootprint(programs: readonly string[]): Promise<void>
     : Object.entries(PRODUCTS).filter(([, product]) => isInstalled(product));
   const rows = await Promise.all(products.map(([name, product]) => measure(name, product)));
   console.log(
-    formatTable([["", "private memory, MB", "locked, MB", "% of a core"], ...rows.flat()]),
+    formatTable([
+      ["", "private memory, MB", "of that, JVM", "locked, MB", "% of a core"],
+      ...rows.flat(),
+    ]),
   );
 }
 
@@ -41,10 +46,11 @@ async function measure(name: string, product: Product): Promise<string[][]> {
   return await Promise.all(network.hosts.map(async (host) => {
     const before = usageOf(host);
     await sleep(WINDOW_MS);
-    const { megabytes, lockedMegabytes, cpuMs } = usageOf(host);
+    const { megabytes, javaMegabytes, lockedMegabytes, cpuMs } = usageOf(host);
     return [
       `${name}: ${host === leader ? "leader" : "standby"}`,
       megabytes.toFixed(1),
+      javaMegabytes.toFixed(1),
       lockedMegabytes.toFixed(1),
       (100 * (cpuMs - before.cpuMs) / WINDOW_MS).toFixed(1),
     ];
@@ -53,13 +59,15 @@ async function measure(name: string, product: Product): Promise<string[][]> {
 
 /** Of all processes except the served program. */
 function usageOf(host: Host): Usage {
-  const usage = { megabytes: 0, lockedMegabytes: 0, cpuMs: 0 };
+  const usage = { megabytes: 0, javaMegabytes: 0, lockedMegabytes: 0, cpuMs: 0 };
   for (const [pid, words] of host.processes()) {
     if (words.startsWith("perl ")) continue;
     try {
       const memory = Deno.readTextFileSync(`/proc/${pid}/smaps_rollup`);
       const fields = Deno.readTextFileSync(`/proc/${pid}/stat`).split(") ").at(-1)!.split(" ");
-      usage.megabytes += Number(/^Pss_Anon: *(\d+)/m.exec(memory)?.[1] ?? 0) / 1024;
+      const megabytes = Number(/^Pss_Anon: *(\d+)/m.exec(memory)?.[1] ?? 0) / 1024;
+      usage.megabytes += megabytes;
+      if (words.includes("QuorumPeerMain")) usage.javaMegabytes += megabytes;
       const locked = /^VmLck:\s*(\d+)/m.exec(Deno.readTextFileSync(`/proc/${pid}/status`))?.[1];
       usage.lockedMegabytes = Math.max(usage.lockedMegabytes, Number(locked ?? 0) / 1024);
       for (const ticks of fields.slice(11, 15)) usage.cpuMs += Number(ticks) * TICK_MS;

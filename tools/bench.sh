@@ -25,7 +25,7 @@ main() {
     exec unshare --net --mount bench/units.sh "${@:2}"
   fi
   "${tools}/zookeeper.sh" ensure
-  "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl /usr/sbin/keepalived=keepalived
+  "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl openssl=openssl /usr/sbin/keepalived=keepalived
   [[ "${1:-}" == @(lost-host|footprint|versions|workers|storage) ]] || install_clients
   [[ "${1:-}" != versions || "$*" == *"--only plain"* ]] || (cd -- "${tools}/.." && tests/packages/image.sh)
   exec "${tools}/deno.sh" run --allow-all "${tools}/../bench/run.ts" "$@"

@@ -1,13 +1,21 @@
 import { dirname } from "node:path";
 import { StartError } from "./start_error.ts";
 
-/** Creates an error for a file that a daemon cannot use. If this user has no access to it, explains how to get it. */
+/** Creates an error for a file among a daemon's own data. If this user has no access to it, explains how to get it. */
 export function fileError(
   act: string,
   { cause, path }: { cause: unknown; path: string },
 ): StartError {
   // The usual reason is that root has started masterd before.
   return accessError(act, cause, `chown -R ${Deno.uid()} ${dirname(path)}`);
+}
+
+/** Creates an error for a file that a daemon only reads. Owning its directory would let it change commands of root. */
+export function readError(path: string, cause: unknown): StartError {
+  const remedy = cause instanceof Deno.errors.PermissionDenied
+    ? `: ${cause.message}; let the user with UID ${Deno.uid()} read that file, and enter its directories`
+    : "";
+  return new StartError(`Cannot read ${path}${remedy}`, { cause });
 }
 
 /** Creates a directory for the files of a daemon, if it does not exist. */

@@ -122,10 +122,13 @@ export function isConfDir(path: string): boolean {
   });
 }
 
-/** Loads the configuration, and revokes the permissions that it does not need. */
+/** Loads the configuration, revokes the permissions that it does not need, and checks the access to ZooKeeper's key. */
 export async function loadFor(context: CommandContext): Promise<LoadedConfiguration> {
   const loaded = context.flink ?? await loadConfiguration(sourceFor(context));
   context.limitTo?.(featuresOf(loaded.configuration));
+  if (loaded.configuration.zookeeper.tls) {
+    await (await import("./key_access.ts")).requireKey(loaded.configuration, context);
+  }
   return loaded;
 }
 

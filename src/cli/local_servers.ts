@@ -11,6 +11,10 @@ import type { StartReport, StartStep } from "../hosts/servers/start_steps.ts";
 import { usedServerIds } from "../zookeeper_daemon/next_start.ts";
 import type { CommandContext } from "./command_context.ts";
 import { findDirectories } from "./configuration_files.ts";
+import { OPEN_RISK } from "../config/zoo_cfg/secure_settings.ts";
+import { admitsStrangers } from "../config/zoo_cfg/zoo_cfg.ts";
+import { dataDirectoriesOf, exposedDirectories } from "../zookeeper_daemon/data_directory.ts";
+import { quoted } from "../base/text/shell_word.ts";
 
 export interface LocalCall {
   readonly context: CommandContext;
@@ -56,7 +60,8 @@ export async function checkLocalServers(
   call: LocalCall,
 ): Promise<Pick<ClusterSnapshot, "serverProblems" | "localServerNotes">> {
   const [serverProblems, localServerNotes]: [string[], string[]] = [[], []];
-  for (const peerId of await localServerIds(call)) {
+  const peerIds = await localServerIds(call);
+  for (const peerId of peerIds) {
     try {
       const { problem, origin, description } = await runLocalStep({ act: "check", peerId }, {
         ...call,
@@ -75,7 +80,34 @@ export async function checkLocalServers(
       );
     }
   }
+  localServerNotes.push(...await exposureNotes(peerIds, call));
   return { serverProblems, localServerNotes };
+}
+
+/** Notes instead of findings, because scripts check the exit code of doctor on clusters that are open on purpose. */
+async function exposureNotes(
+  peerIds: readonly number[],
+  { context, configuration }: LocalCall,
+): Promise<string[]> {
+  const { confDir, homeDir } = findDirectories(context);
+  const zooCfg = await loadZooCfg(confDir, { homeDir }).catch(() => undefined);
+  if (zooCfg === undefined) return [];
+  const isUsed = peerIds.length > 0 || configuration.isManaged && zooCfg.servers.length > 0;
+  const notes = isUsed && !context.flink && admitsStrangers(zooCfg)
+    ? [
+      `${OPEN_RISK}; to close it, run masterd stop-cluster, masterd secure and masterd start-cluster`,
+    ]
+    : [];
+  for (const peerId of peerIds) {
+    const exposed = await dataDirectoriesOf(zooCfg, { peerId, homeDir, isInstalled: true })
+      .then(exposedDirectories, () => []);
+    if (exposed.length === 0) continue;
+    const command = `chmod 700 ${exposed.map(quoted).join(" ")}`;
+    notes.push(
+      `other users of this host can read the data of ZooKeeper server ${peerId}; run: ${command}`,
+    );
+  }
+  return notes;
 }
 
 /** For check-config, which looks up no names. If no server has a name of this host, the first one stands for all. */

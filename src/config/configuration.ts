@@ -32,7 +32,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const { clusterId } = highAvailability;
   const isZooKeeper = highAvailability.mode.kind === "zookeeper";
   const kerberos = resolveKerberos(resolver);
-  const zookeeper = resolveZooKeeper(resolver, { clusterId, isZooKeeper, kerberos });
+  const zookeeper = resolveZooKeeper(resolver, { clusterId, confDir, isZooKeeper, kerberos });
   const commands = resolveCommands(resolver, zookeeper);
   const sections = {
     confDir,

@@ -1,11 +1,14 @@
 import { connect, openServer } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, poll } from "../base/async/delay.ts";
 import { findClusters, type ListedNode } from "../diagnosis/listing/find_clusters.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import { clientOptions } from "../coordination/zookeeper_access.ts";
 import { ask, transport } from "../zookeeper/access/sockets.ts";
 import { counted, listed } from "../base/text/phrases.ts";
+import { sharedKeyOf } from "../zookeeper/access/settings.ts";
+import { isRefused, stateOf } from "../diagnosis/ensemble/server_state.ts";
+import { responds } from "./daemons/apache_zookeeper.ts";
 
 const ASK_LIMIT_MS = 2000;
 const LIST_LIMIT_MS = 10_000;
@@ -21,7 +24,10 @@ export async function findOtherUsers(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const replies = await askServers(zookeeper, signal);
-  if (replies.length === 0) return undefined;
+  if (replies.length === 0) {
+    const lacksKey = sharedKeyOf(zookeeper.tls) && await isShutOut(zookeeper, signal);
+    return lacksKey ? "possible other clients, which only a holder of its key can see" : undefined;
+  }
   const clusters = await otherClusters(zookeeper, signal).catch(() => []);
   signal.throwIfAborted();
   if (clusters.length > 0) {
@@ -31,6 +37,25 @@ export async function findOtherUsers(
   await delay(RECOUNT_AFTER_MS, { signal });
   const clients = countClients(await askServers(zookeeper, signal));
   return clients === 0 ? undefined : counted(clients, "other client");
+}
+
+/** Whether servers run, but none can be used with the key or the TLS settings of this configuration. */
+export async function isShutOut(
+  { servers, tls }: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const states = (await Promise.all(servers.map(async (server) => {
+    // A missing key fails before any connection, also if the server is down.
+    if (!await responds(server)) return [];
+    // On a busy host, the probes that explain a closed connection can time out.
+    return await poll(
+      () => stateOf(server, { tls, limitMs: LIST_LIMIT_MS, signal }),
+      (state) => state.kind === "serving" || state.kind === "not-serving" || isRefused({ state }),
+      { timeoutMs: LIST_LIMIT_MS, intervalMs: RECOUNT_AFTER_MS, signal },
+    );
+  }))).flat();
+  if (states.some(({ kind }) => kind === "serving")) return false;
+  return states.some((state) => isRefused({ state }));
 }
 
 export async function isServing(

@@ -2,7 +2,7 @@ import { join } from "node:path";
 import { ConfigError } from "../base/config_error.ts";
 import { createDirectory, fileError } from "../base/file_error.ts";
 import { StartError } from "../base/start_error.ts";
-import { replaceFile as replaceAnyFile, writeDraft } from "../os/files.ts";
+import { listDirectory, replaceFile as replaceAnyFile, writeDraft } from "../os/files.ts";
 import type { DataDirectories } from "../config/zoo_cfg/apache_server.ts";
 import { findZooServer, type ZooCfg } from "../config/zoo_cfg/zoo_cfg.ts";
 import { shareHost } from "../config/zoo_cfg/ports.ts";
@@ -82,6 +82,8 @@ export async function claimDataDirectory(
   const mark = join(directory, MARK);
   if (await isOwnDirectory(directory, id)) return false;
   await createDirectory(directory);
+  // The data includes the saved files. If the directory has other uses or another owner, doctor gives advice.
+  if (await holdsOnlyServerFiles(directory)) await Deno.chmod(directory, 0o700).catch(() => {});
   await attempt("write", mark, () => writeMark(directory, id, report));
   // Another server may have been faster.
   const winner = await readOwner(directory);
@@ -106,6 +108,27 @@ async function readOwner(directory: string): Promise<string | undefined> {
   const owner = text?.trim() ?? "";
   if (owner === "" || PLACEHOLDER.test(owner)) return undefined;
   return /^\d{1,18}$/.test(owner) ? String(BigInt(owner)) : JSON.stringify(owner.slice(0, 40));
+}
+
+/** The directories whose mode lets other users read the data of a server. */
+export async function exposedDirectories(
+  { dataDir, dataLogDir = dataDir }: DataDirectories,
+): Promise<string[]> {
+  const isOpen = (path: string): Promise<boolean> =>
+    Deno.stat(path).then(({ mode }) => (mode! & 0o011) !== 0, () => false);
+  const exposed: string[] = [];
+  for (const directory of new Set([dataDir, dataLogDir])) {
+    for (const content of CONTENTS.map((name) => join(directory, name))) {
+      if (!await isOpen(directory) || !await isOpen(content)) continue;
+      exposed.push(await holdsOnlyServerFiles(directory) ? directory : content);
+    }
+  }
+  return exposed;
+}
+
+async function holdsOnlyServerFiles(directory: string): Promise<boolean> {
+  const names = await listDirectory(directory).catch(() => []);
+  return names.every((name) => /^(?:myid|version-2$|masterd-|lost\+found$)/.test(name));
 }
 
 async function holdsData(directory: string): Promise<boolean> {

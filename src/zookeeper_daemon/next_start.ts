@@ -4,7 +4,7 @@
  * @module
  */
 import { join, resolve } from "node:path";
-import { fileError } from "../base/file_error.ts";
+import { fileError, readError } from "../base/file_error.ts";
 import { StartError } from "../base/start_error.ts";
 import type { ZooKeeperConfiguration } from "../config/configuration.ts";
 import type { Environment } from "../config/environment.ts";
@@ -61,7 +61,12 @@ export async function findServerData(
 ): Promise<{ dataDir: string; uid: number } | undefined> {
   const { dataDir } = await dataDirectoriesOf(zooCfg, { ...server, isInstalled: true });
   for (const name of [EMBEDDED, GENERATED_CONFIG]) {
-    const info = await Deno.stat(join(dataDir, name)).catch(() => undefined);
+    const info = await Deno.stat(join(dataDir, name))
+      // Only its user can enter the directory.
+      .catch((error) =>
+        error instanceof Deno.errors.PermissionDenied ? Deno.stat(dataDir) : undefined
+      )
+      .catch(() => undefined);
     if (info) return { dataDir, uid: info.uid! };
   }
 }
@@ -76,6 +81,7 @@ export async function planNextStart(server: LocalServer): Promise<NextStart> {
   };
   const kind = await chooseServer(server.choice, {
     serverCount: zooCfg.servers.length,
+    isSecure: zooCfg.isSecure,
     zookeeperHome: server.environment.ZOOKEEPER_HOME,
     dataKind: await kindOfData(zooCfg, server),
   });
@@ -137,9 +143,11 @@ async function requireReadableData(directory: string): Promise<void> {
     a.length - b.length || (a < b ? -1 : 1)
   );
   for (const kind of Map.groupBy(names, (name) => name.split(/[.-]/)[0]).values()) {
-    await requireReadable(join(directory, kind.at(-1)!)).catch((error) => {
+    const path = join(directory, kind.at(-1)!);
+    await requireReadable(path).catch(({ cause }) => {
       // The running server renames and deletes files.
-      if (!(error.cause instanceof Deno.errors.NotFound)) throw error;
+      if (cause instanceof Deno.errors.NotFound) return;
+      throw fileError(`Cannot read ${path}`, { cause, path });
     });
   }
 }
@@ -149,7 +157,7 @@ async function requireReadable(path: string): Promise<void> {
     // Opening a named pipe would block the process.
     if ((await Deno.stat(path)).isFile) (await Deno.open(path)).close();
   } catch (cause) {
-    throw fileError(`Cannot read ${path}`, { cause, path });
+    throw readError(path, cause);
   }
 }
 

@@ -18,13 +18,14 @@ export async function chooseServer(
   wanted: ServerChoice,
   facts: {
     serverCount: number;
+    isSecure?: boolean;
     zookeeperHome: string | undefined;
     dataKind?: ServerKind;
     debianJar?: string;
   },
 ): Promise<ServerKind> {
   if (wanted !== "auto") return wanted;
-  if (facts.serverCount > 1) return "apache";
+  if (facts.serverCount > 1 || facts.isSecure) return "apache";
   if (facts.dataKind) return facts.dataKind;
   if (facts.zookeeperHome) return "apache";
   const jar = await Deno.stat(facts.debianJar ?? DEBIAN_ZOOKEEPER).catch(ignoreMissing);

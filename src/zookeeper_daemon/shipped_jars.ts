@@ -5,7 +5,7 @@
  */
 import { dirname, join } from "node:path";
 import { fileURLToPath } from "node:url";
-import { fileError } from "../base/file_error.ts";
+import { readError } from "../base/file_error.ts";
 import { ignoreMissing } from "../os/files.ts";
 import { builtProgram, ownPackage } from "../os/own_program.ts";
 
@@ -35,7 +35,7 @@ export async function findShippedJars(homeDir: string): Promise<ShippedJars | un
   for (const directory of directories) {
     const path = join(directory, JAR_LIST);
     const list = await Deno.readTextFile(path).catch(ignoreMissing).catch((cause) => {
-      throw fileError(`Cannot read ${path}`, { cause, path });
+      throw readError(path, cause);
     });
     if (list) return { ...parseList(list), directory };
   }

@@ -63,7 +63,7 @@ set_up() {
   chmod 644 "${work}/conf/masters"
   play
   masterd 1 doctor
-  [[ "$(on 1 stat -c %a /opt/masterd/conf/{masters,tokens,zoo.cfg,'my*/start'} | xargs)" == "644 640 640 750" ]]
+  [[ "$(on 1 stat -c %a /opt/masterd/conf/{masters,tokens,zoo.cfg,zookeeper.pem,'my*/start'} | xargs)" == "644 640 640 600 750" ]]
   prints 'install-units --local --restart' masterd 1 rolling-restart
   prints 'masterd logs localhost' masterd 1 logs
 }

@@ -108,7 +108,7 @@ hang() {
 add_service() { # ID INIT_ARGUMENTS
   local directory="/opt/$1"
   unpack
-  masterd init "$2" --zookeeper host1:2181,host2:2181,host3:2181 -z "/$1" --no-workers
+  masterd init "$2" --zookeeper host1:2181,host2:2181,host3:2181 -z "/$1" --key-from /opt/masterd --no-workers
   masterd install-units
 }
 

@@ -11,7 +11,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client /sbin/mkfs.ext4=e2fsprogs
+tools/apt.sh curl=curl openssl=openssl ip=iproute2 ssh=openssh-client /sbin/mkfs.ext4=e2fsprogs
 
 needs_packages() { # PART...
   local part
@@ -21,13 +21,13 @@ needs_packages() { # PART...
 
 main() {
   local part script
-  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
   [[ "$*" == @(tutorial|unit_cases) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
   if [[ -z "${PACKAGES:-}" ]] && needs_packages "$@"; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(tutorial|unit_cases|single_binary|hardened_hosts|shipped_zookeeper|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(tutorial|unit_cases|single_binary|hardened_hosts|shipped_zookeeper|secure|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
   [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
@@ -36,7 +36,8 @@ main() {
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||
     WITHOUT_JARS="${WITHOUT_JARS:-$(tests/packages/random_faults/earlier_release.sh 51bb9925)}"
-  export EARLIER WITHOUT_JARS
+  [[ " $* " != *" secure "* ]] || WITHOUT_KEY="${WITHOUT_KEY:-$(tests/packages/random_faults/earlier_release.sh 78575291)}"
+  export EARLIER WITHOUT_JARS WITHOUT_KEY
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)

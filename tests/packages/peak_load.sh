@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # One part of cluster.sh: under the system units of the package, with the defaults of init, the program has BUSY (100)
 # busy processes. It must keep running for LOAD_MINUTES (5), and through ROUNDS (10) losses of a standby's host with
-# ZooKeeper's leader. Each host is one cpu cgroup.
+# ZooKeeper's leader. Each host is one cpu cgroup. INIT_OPTIONS (--secure) are added to init.
 set -Eeuo pipefail
 
 # shellcheck source=tests/support/probes.sh
@@ -18,7 +18,7 @@ trap 'remove_hosts; rmdir "${cpu_groups[@]}"' EXIT
 
 # Asks a standby, because a login takes long on the busy host.
 settle() { on $((leader % 3 + 1)) masterd status --wait=180 >/dev/null; }
-server_mode() { timeout 5 bash -c "exec 3<>/dev/tcp/10.77.0.$1/2181 && echo srvr >&3 && sed -n 's/^Mode: //p' <&3"; }
+server_mode() { on $((leader % 3 + 1)) masterd quorum-status --wait=60 | awk -v id="$1" '$1 == id { print $3 }'; }
 # Prints the PID and the nice value of the leader's processes that match.
 leader_processes() { # PATTERN
   ps -o pid=,ni=,args= -p "$(find "${cpu_groups[leader]}" -name cgroup.procs -exec cat {} + | paste -sd ,)" |
@@ -50,7 +50,7 @@ set_up() {
   done
   boot 1 2 3
   for n in 1 2 3; do on "${n}" dpkg -i masterd.deb >/dev/null; done
-  on 1 'masterd init host{1,2,3} --no-workers --command /opt/app/bin/busy --ready 7000' | grep 'A lost host'
+  on 1 "masterd init host{1,2,3} ${INIT_OPTIONS---secure} --no-workers --command /opt/app/bin/busy --ready 7000" | grep 'A lost host'
   on 1 'masterd deploy-cluster && masterd install-units && masterd status --wait=180' >/dev/null
   leader="$(sed -nE '$s/.* host(.),.*/\1/p' "${observed}/starts")"
 }

@@ -6,6 +6,8 @@ set -Eeuo pipefail
 source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
+# shellcheck source=tests/packages/refusals.sh
+source tests/packages/refusals.sh
 trap 'show_failure "${BASH_LINENO[*]} ${LINENO}: ${BASH_COMMAND}"' ERR
 trap 'kill "${observer}" || true; remove_hosts' EXIT
 
@@ -130,6 +132,11 @@ readme() {
   run "${block}"
   leader="$(grep -Po '^switched over from .* to \Khost\d' "${OUTPUT}")"
   wait_for 10 prints "^${leader}$" "${REQUEST}"
+  confines_servers /opt/masterd /opt/masterd/conf
+  refuses_clients /opt/masterd/masterd /opt/masterd/conf
+  refuses_server /opt/masterd/masterd
+  prints "^${leader}$" "${REQUEST}"
+  prints '\A(?!.*^(note|warning):).*All is well' './masterd doctor'
 }
 
 create_network

@@ -9,7 +9,7 @@ import { shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { requirePrograms } from "../support/programs.ts";
 
-requirePrograms(["nginx", "redis-server", "node", "curl", "/usr/lib/postgresql"]);
+requirePrograms(["nginx", "redis-server", "node", "curl", "java", "/usr/lib/postgresql"]);
 
 const EXAMPLES = new URL("../../examples", import.meta.url).pathname;
 const HOME = "/opt/masterd";
@@ -18,7 +18,7 @@ const POSTGRESQL = `/usr/lib/postgresql/${[...Deno.readDirSync("/usr/lib/postgre
 const PSQL = `PGPASSWORD=secret ${POSTGRESQL}/bin/psql -XAt -h localhost -U ${
   userName === "root" ? "nobody" : userName
 } postgres -c`;
-/** Two hosts use the embedded ZooKeeper server instead of three JVMs. */
+/** Two hosts need one JVM instead of three. */
 const HOSTS = shortOrFull(["host1", "host2"], ["host1", "host2", "host3"]);
 const POLL = { intervalMs: 500 };
 

@@ -39,8 +39,10 @@ const PACKAGES: Readonly<Record<string, readonly string[]>> = {
   "cli-progress": ["cli"],
   "fast-xml-parser": ["state"],
   "prom-client": ["master", "flink"],
+  "reflect-metadata": ["hosts"],
   "valibot": LAYERS,
   "yaml": ["config"],
+  "@peculiar/x509": ["hosts"],
   "@std/cli/parse-args": ["cli"],
 };
 

@@ -29,6 +29,7 @@ export * from "./remove_host/command.ts";
 export * from "./rolling_restart/command.ts";
 export * from "./run/command.ts";
 export * from "./script_env/command.ts";
+export * from "./secure/command.ts";
 export * from "./state/command.ts";
 export * from "./status/command.ts";
 export * from "./switchover/command.ts";

@@ -67,7 +67,12 @@ export const KEYS = {
 
 export function resolveZooKeeper(
   resolver: SettingResolver,
-  context: { clusterId: string; isZooKeeper: boolean; kerberos: KerberosConfiguration },
+  context: {
+    clusterId: string;
+    confDir: string;
+    isZooKeeper: boolean;
+    kerberos: KerberosConfiguration;
+  },
 ) {
   const quorum = resolver.get(KEYS.quorum);
   if (context.isZooKeeper && !resolver.isSet(KEYS.quorum)) {

@@ -1,4 +1,10 @@
-import type { AccessSettings, SaslSettings } from "../../zookeeper/access/settings.ts";
+import { posix } from "node:path";
+import {
+  type AccessSettings,
+  type SaslSettings,
+  sharedKeyOf,
+  sharedKeyTls,
+} from "../../zookeeper/access/settings.ts";
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import {
@@ -8,6 +14,7 @@ import {
 } from "../values/authorization.ts";
 import { oneOf, parseBoolean, parsePath, parseText, SECRET_FILE } from "../values/plain_values.ts";
 import { type KerberosConfiguration, KEYS as KERBEROS_KEYS } from "./kerberos.ts";
+import { KEY_FILE } from "../zoo_cfg/secure_settings.ts";
 
 /** ACLs, TLS and SASL between masterd and ZooKeeper. */
 export const KEYS = {
@@ -25,6 +32,11 @@ export const KEYS = {
       isMap: true,
     },
   ),
+  zookeeperSecure: defineKey("masterd.zookeeper.secure", parseBoolean, {
+    default: "false",
+    description:
+      "Whether connections to ZooKeeper use mutual TLS with the key conf/zookeeper.pem. masterd init --secure and masterd secure set it.",
+  }),
   zookeeperTls: defineKey("masterd.zookeeper.tls.enabled", parseBoolean, {
     default: "false",
     description: "Whether connections to ZooKeeper use TLS. The quorum must name the TLS ports.",
@@ -68,12 +80,16 @@ export const KEYS = {
 };
 
 /** masterd's own keys for TLS and SASL. */
-export const TLS_OR_SASL_KEY = /^masterd\.zookeeper\.(?:tls|sasl)\./;
+export const TLS_OR_SASL_KEY = /^masterd\.zookeeper\.(?:tls\.|sasl\.|secure$)/;
 
 /** Resolves TLS, the identities, and the ACL of new nodes. */
 export function resolveAccess(
   resolver: SettingResolver,
-  { isZooKeeper, kerberos }: { isZooKeeper: boolean; kerberos: KerberosConfiguration },
+  { isZooKeeper, kerberos, confDir }: {
+    confDir: string;
+    isZooKeeper: boolean;
+    kerberos: KerberosConfiguration;
+  },
 ): AccessSettings & { acl: "open" | "creator"; authorization: readonly Authorization[] } {
   const acl = resolver.get(KEYS.acl);
   const authorization = [
@@ -83,7 +99,9 @@ export function resolveAccess(
       (scheme, credential) => checkAuthorization({ scheme, credential }),
     ),
   ];
-  const tls = resolveTls(resolver);
+  const tls = resolver.get(KEYS.zookeeperSecure)
+    ? resolveSharedKey(resolver, confDir)
+    : resolveTls(resolver);
   // With this ACL, ZooKeeper rejects the first create request of a session that is not authenticated.
   const needsIdentity = acl === "creator" && !resolver.isSet(KEYS.authorization);
   const sasl = resolveSasl(resolver, { kerberos, needsIdentity });
@@ -94,7 +112,7 @@ export function resolveAccess(
         `"creator" requires an identity; set ${KEYS.authorization.name}, for example digest:user:password, ` +
           "or configure a SASL login",
       );
-    } else {
+    } else if (sharedKeyOf(tls) === undefined) {
       resolver.warn(
         KEYS.acl,
         '"creator" gives access only to the subject of the client certificate; use the same subject on all hosts',
@@ -102,6 +120,17 @@ export function resolveAccess(
     }
   }
   return { acl, authorization, ...tls && { tls }, ...sasl && { sasl } };
+}
+
+function resolveSharedKey(resolver: SettingResolver, confDir: string): AccessSettings["tls"] {
+  for (const key of [KEYS.zookeeperCaFile, KEYS.zookeeperCertFile, KEYS.zookeeperKeyFile]) {
+    if (!resolver.isSet(key)) continue;
+    resolver.addProblem(
+      key,
+      `cannot be combined with ${KEYS.zookeeperSecure.name}; remove one of them`,
+    );
+  }
+  return sharedKeyTls(posix.join(confDir, KEY_FILE));
 }
 
 function resolveTls(resolver: SettingResolver): AccessSettings["tls"] {

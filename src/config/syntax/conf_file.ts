@@ -66,7 +66,7 @@ export async function loadWitnesses(confDir: string): Promise<HostLine[]> {
 export async function loadZooCfg(confDir: string, options: { homeDir: string }): Promise<ZooCfg> {
   const content = "lines such as server.1=localhost:2888:3888";
   const { text, file } = await readConfFile(confDir, "zoo.cfg", content);
-  return parseZooCfg(undecodedAsLatin1(text), file, { baseDir: options.homeDir });
+  return parseZooCfg(undecodedAsLatin1(text), file, { baseDir: options.homeDir, confDir });
 }
 
 /** Reads a required file. If it does not exist, the error suggests creating it with `content`. */

@@ -17,6 +17,17 @@ const DEFAULT_SYNC_LIMIT = "5";
 const WHITELIST = "4lw.commands.whitelist";
 /** The setting for servers with several addresses. */
 const MULTI_ADDRESS = "multiAddress.enabled";
+/** Closing a TLS socket waits for a silent peer, which would delay an election beyond the tolerated stall. */
+const ASYNCHRONOUS_CLOSE = [
+  ["leader.closeSocketAsync", "true"],
+  ["learner.closeSocketAsync", "true"],
+] as const;
+/** TLS needs Netty, whose buffer pools take 8 MB for each of its threads, of which it starts two per core. */
+const NETTY_OPTIONS = [
+  "-Dio.netty.allocator.type=unpooled",
+  "-Dio.netty.eventLoopThreads=4",
+  "-Dio.netty.leakDetection.level=disabled",
+];
 
 /** The data directories of one server, as absolute paths. */
 export interface DataDirectories {
@@ -38,6 +49,8 @@ export function completeZooCfg(
   const { settings, servers, clientAddress } = zooCfg;
   const peer = findZooServer(zooCfg, peerId);
   const wanted = new Map<string, string | undefined>([
+    ...isEnabled(zooCfg, "sslQuorum") ? ASYNCHRONOUS_CLOSE : [],
+    ...settings,
     ["tickTime", String(zooCfg.tickTimeMs)],
     ["initLimit", settings.get("initLimit") ?? DEFAULT_INIT_LIMIT],
     ["syncLimit", settings.get("syncLimit") ?? DEFAULT_SYNC_LIMIT],
@@ -64,7 +77,7 @@ export function javaOptionsOf(zooCfg: ZooCfg): string[] {
   const javaOptions = isEnabled(zooCfg, MULTI_ADDRESS) ? [`-Dzookeeper.${MULTI_ADDRESS}=true`] : [];
   const jaasFile = zooCfg.settings.get(JAAS_FILE_KEY);
   if (jaasFile !== undefined) javaOptions.push(`-D${JAAS_FILE_KEY}=${jaasFile}`);
-  return javaOptions;
+  return zooCfg.isSecure ? [...javaOptions, ...NETTY_OPTIONS] : javaOptions;
 }
 
 // The start scripts and `masterd quorum-status` send srvr. ZooKeeper allows it only if there is no whitelist.

@@ -125,6 +125,7 @@ const PROTECTIONS: readonly Protection[] = [
       ...["X509AuthenticationProvider.", "SASLAuthenticationProvider."],
     ],
   },
+  { name: "a shared key", keys: ["masterd.secure"] },
   { name: "a check of the ensemble name", keys: ["ensembleAuthName"] },
   { name: "enforced quotas", keys: ["enforceQuota"] },
   { name: "an audit log", keys: ["audit.enable"] },

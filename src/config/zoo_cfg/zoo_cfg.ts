@@ -1,7 +1,14 @@
 import { posix } from "node:path";
-import { ConfigError, invalidText, invalidValue, ProblemList } from "../../base/config_error.ts";
+import {
+  ConfigError,
+  invalidText,
+  invalidValue,
+  type Problem,
+  ProblemList,
+} from "../../base/config_error.ts";
 import { parseHost, parsePort } from "../values/host_port.ts";
 import {
+  isEnabled,
   parseJavaProperties,
   type Property,
   propertyReader,
@@ -10,11 +17,15 @@ import {
 } from "./java_properties.ts";
 import { findPortConflicts } from "./ports.ts";
 import { type ClientListener, parseZooServer, type ZooServer } from "./server_address.ts";
+import { CONTRADICTS_SECURE, KEY_FILE, SECURE_SETTING, secureSettings } from "./secure_settings.ts";
+import { parseBoolean } from "../values/plain_values.ts";
+import { isLoopback } from "../../net/locality.ts";
 
 /** The contents of zoo.cfg, with defaults for missing settings. */
 export interface ZooCfg {
   readonly file: string;
   readonly text: string;
+  /** Includes those that `masterd.secure` implies. */
   readonly settings: ReadonlyMap<string, string>;
   readonly servers: readonly ZooServer[];
   /** The default for servers without a client port in their line; undefined if only TLS is enabled for clients. */
@@ -23,6 +34,8 @@ export interface ZooCfg {
   readonly clientAddress?: string;
   /** The listener for clients that use TLS. */
   readonly secureClient?: ClientListener;
+  /** Whether all ports require the key of the ensemble. */
+  readonly isSecure?: boolean;
   /** An absolute path. */
   readonly dataDir?: string;
   /** An absolute path. Default: `dataDir`. */
@@ -38,7 +51,7 @@ const DEFAULT_TICK_TIME_MS = 2000;
 export function parseZooCfg(
   text: string,
   file: string,
-  options: { baseDir?: string } = {},
+  options: { baseDir?: string; confDir?: string } = {},
 ): ZooCfg {
   const problems = new ProblemList();
   const properties = parseJavaProperties(text);
@@ -50,13 +63,51 @@ export function parseZooCfg(
   const servers = parseServers(properties, file, problems);
   const tickTimeMs = read("tickTime", parseTickTime) ?? DEFAULT_TICK_TIME_MS;
   const clients = readClients(read);
-  const settings = new Map(properties.map(({ key, value }) => [key, value]));
+  const isSecure = read(SECURE_SETTING, parseBoolean);
+  const settings = new Map([
+    ...isSecure ? secureSettings(posix.join(options.confDir ?? "conf", KEY_FILE)) : [],
+    ...properties.map(({ key, value }) => [key, value] as const),
+  ]);
+  for (const problem of isSecure ? findOpenings(properties, servers) : []) {
+    problems.add({ file, ...problem });
+  }
   const [dataDir, dataLogDir] = [readDirectory("dataDir"), readDirectory("dataLogDir")];
   problems.throwIfAny();
   const zooCfg = { file, text, settings, servers, tickTimeMs, ...clients, dataDir, dataLogDir };
   for (const problem of findPortConflicts(zooCfg)) problems.add(problem);
   problems.throwIfAny();
-  return zooCfg;
+  return isSecure ? { ...zooCfg, isSecure } : zooCfg;
+}
+
+/** Whether other machines can connect to a server that asks for neither a certificate nor a login. */
+export function admitsStrangers(zooCfg: ZooCfg): boolean {
+  const logins = ["sessionRequireClientSASLAuth", "enforce.auth.enabled"];
+  if (logins.some((key) => isEnabled(zooCfg, key))) return false;
+  return (zooCfg.servers.length > 0 ? zooCfg.servers : [undefined]).some((server) => {
+    const listener = clientListener(zooCfg, server);
+    return listener !== undefined && (listener.host === undefined || !isLoopback(listener.host));
+  });
+}
+
+/** A file that claims to be secure must be so. */
+function* findOpenings(
+  properties: readonly Property[],
+  servers: readonly ZooServer[],
+): Generator<Problem> {
+  const conflict = `cannot be combined with ${SECURE_SETTING}=true`;
+  for (const { key, value, line } of properties) {
+    const lacksTls = key === "serverCnxnFactory" && !value.includes("Netty");
+    if (lacksTls || CONTRADICTS_SECURE.test(key)) {
+      yield { line, key, message: `${conflict}; remove this line` };
+    }
+  }
+  for (const { id, line } of servers.filter(({ client }) => client)) {
+    const message = `its client port ${conflict}; remove the part from the semicolon on`;
+    yield { line, key: `server.${id}`, message };
+  }
+  if (!properties.some(({ key }) => key === "secureClientPort")) {
+    yield { key: SECURE_SETTING, message: "needs a port; write secureClientPort=2181" };
+  }
 }
 
 /** The server with this ID; undefined if the file contains no servers: then a single server can have any ID. */

@@ -18,8 +18,8 @@ export type ServerState =
   | { kind: "unreachable"; reason: string; isSilent?: boolean }
   /** It closes new connections from this host, but may serve other hosts. */
   | { kind: "at-limit"; reason: string }
-  /** Its answer is not that of a ZooKeeper server, or TLS failed. */
-  | { kind: "unknown"; reason: string }
+  /** Its answer is not that of a ZooKeeper server, or TLS failed (`isRefused`). */
+  | { kind: "unknown"; reason: string; isRefused?: boolean }
   /** It accepts no unencrypted requests from this host. */
   | { kind: "not-asked"; reason: string };
 
@@ -35,6 +35,12 @@ export function modeOf({ state }: { state: ServerState }): ServerMode | undefine
 export function isAtLimit({ state }: { state: ServerState }): boolean {
   return state.kind === "at-limit";
 }
+
+/** Whether the key or the TLS settings of this host keep it from asking the server. */
+export function isRefused({ state }: { state: ServerState }): boolean {
+  return state.kind === "unknown" && state.isRefused === true;
+}
+
 const MAX_SHOWN = 60;
 
 /** Reads the answer to `srvr`. */
@@ -83,7 +89,7 @@ export async function stateOf(
   let expiring: string | undefined;
   try {
     const askState = async (signal: AbortSignal) => {
-      if (tls === undefined) return await askServer(server, "srvr", { signal });
+      if (tls === undefined) return await askWithoutTls(server, signal);
       const socket = await openServer(server, { openSocket, timeoutMs, signal });
       const answer = await ask(socket, "srvr", signal);
       const validity = (await import("../../net/tls/connect.ts")).serverValidity(socket);
@@ -94,18 +100,37 @@ export async function stateOf(
     const answer = await abandonAfter(askState, { act: "Asking", timeoutMs, signal });
     state = parseServerAnswer(answer);
     if (state.kind === "serving" && expiring) state.expiring = expiring;
-    isClosed = answer === "";
+    isClosed = answer === "" || answer.startsWith(TLS_ALERT);
   } catch (error) {
     signal.throwIfAborted();
-    if (error instanceof RefusedError) return { kind: "unknown", reason: error.message };
+    if (error instanceof RefusedError) {
+      return { kind: "unknown", reason: error.message, isRefused: true };
+    }
     const isLate = isTimeoutError(error);
     const reason = isLate ? `no answer within ${timeoutMs / 1000} s` : describeError(error);
     state = { kind: "unreachable", reason, ...isSilence(error) && { isSilent: true } };
     isClosed = isClosedByPeer(error) || error instanceof TlsError;
   }
   const mismatch = isClosed && await explainClose(server, { serverName, signal });
-  if (mismatch) return { kind: "unknown", reason: mismatch.message };
+  if (mismatch) return { kind: "unknown", reason: mismatch.message, isRefused: true };
   return isClosed && await closesNewConnections(server, { signal }) ? AT_LIMIT : state;
+}
+
+const TLS_ALERT = "\x15\x03";
+const FIFTH_BYTE_AFTER_MS = 500;
+
+/** A TLS port waits for a fifth byte before it closes a plain connection. Without that, it would seem to be down. */
+async function askWithoutTls(
+  server: { hostname: string; port: number },
+  signal: AbortSignal,
+): Promise<string> {
+  const socket = await connect(server, { signal });
+  const answer = ask(socket, "srvr", signal);
+  await abandonAfter(() => answer, { act: "Asking", timeoutMs: FIFTH_BYTE_AFTER_MS })
+    .catch(() => socket.write(new TextEncoder().encode("\n")))
+    // The answer has the error of a closed connection.
+    .catch(() => {});
+  return await answer;
 }
 
 const AT_LIMIT: ServerState = {

@@ -1,7 +1,7 @@
 import { formatHost } from "../../config/values/host_port.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import type { SurveyedServer } from "./survey.ts";
-import { isAtLimit, modeOf } from "./server_state.ts";
+import { isAtLimit, isRefused, modeOf } from "./server_state.ts";
 
 /** The state of the whole ensemble. */
 export interface QuorumVerdict {
@@ -88,6 +88,10 @@ function whatIsMissing(
   const all = `${voters.length} servers`;
   if (voters.every(({ state }) => state.kind === "not-asked")) {
     return "No server can be asked: the state of the quorum is unknown.";
+  }
+  if (voters.some(isRefused) && !voters.some(serves)) {
+    return "This host lacks the key or the TLS settings of the servers: whether there is a quorum is unknown. " +
+      "The status page of a master shows it without them.";
   }
   const atLimit = voters.filter(isAtLimit);
   if (atLimit.length > 0 && leader === undefined) {

@@ -10,6 +10,7 @@ import { DYNAMIC_PROPERTY } from "../../config/setting_resolver.ts";
 import { findUser, mayEnter, requirePrivileges } from "../../supervisor/launch/command_user.ts";
 import { secretFileWarning } from "../../auth/secret_file.ts";
 import { keytabWarning } from "./zookeeper_secrets.ts";
+import { sharedKeyOf } from "../../zookeeper/access/settings.ts";
 
 /**
  * Warns about secrets and ports that are open to others. It is separate from the preflight, whose warnings change the
@@ -19,7 +20,8 @@ export async function checkAccess(
   loaded: LoadedConfiguration,
   { isWorker = false } = {},
 ): Promise<Problem[]> {
-  const { sasl } = loaded.configuration.zookeeper;
+  const { sasl, tls } = loaded.configuration.zookeeper;
+  const sharedKey = sharedKeyOf(tls);
   const checks = [
     ...loaded.settings.filter(({ hasEffect }) => hasEffect).map((setting) => ({
       key: setting.key,
@@ -29,6 +31,7 @@ export async function checkAccess(
       key: KEYS.jaasFile.name,
       result: sasl?.jaasFile && keytabWarning(sasl.jaasFile, sasl.context),
     },
+    { key: KEYS.zookeeperSecure.name, result: sharedKey && secretFileWarning(sharedKey) },
     { key: KEYS.tokenFile.name, result: checkWorkerAccess(loaded) },
     { key: KEYS.jobmanagerUser.name, result: isWorker ? undefined : checkCommandUser(loaded) },
   ];

@@ -116,6 +116,7 @@ async function checkZooCfg(
   if (zooCfg === undefined) return { problems: [], warnings: [] };
   const server = await chooseServer(loaded.configuration.zookeeper.server, {
     serverCount: zooCfg.servers.length,
+    isSecure: zooCfg.isSecure,
     zookeeperHome,
     dataKind: await kindOfData(zooCfg, { homeDir }),
   });

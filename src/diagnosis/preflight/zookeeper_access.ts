@@ -4,7 +4,7 @@ import { KEYS } from "../../config/keys.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { readCredentials } from "../../net/tls/files.ts";
 import { readSaslCredentials } from "../../zookeeper/access/credentials.ts";
-import type { SaslSettings } from "../../zookeeper/access/settings.ts";
+import { type SaslSettings, sharedKeyOf } from "../../zookeeper/access/settings.ts";
 import { type Findings, type Loaded, problemAt } from "./installation.ts";
 
 /** Checks the files with the certificates and credentials for ZooKeeper. */
@@ -21,7 +21,8 @@ export function checkZooKeeperAccess(
       return [problemAt(loaded, key, { message: describeError(error) })];
     }
   };
-  const problems = check(KEYS.zookeeperTls, () => tls && readCredentials(tls));
+  const tlsKey = sharedKeyOf(tls) ? KEYS.zookeeperSecure : KEYS.zookeeperTls;
+  const problems = check(tlsKey, () => tls && readCredentials(tls));
   if (sasl === undefined) return { problems, warnings: [] };
   const key = sasl.jaasFile === undefined ? KEYS.kerberosKeytab : KEYS.jaasFile;
   const ofLogin = check(key, () => checkLogin(sasl));

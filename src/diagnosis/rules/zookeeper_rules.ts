@@ -37,7 +37,8 @@ const RAISE_LIMIT =
 
 const MISMATCH_ADVICE: Readonly<Record<RefusalKind, string>> = {
   transport:
-    "Compare masterd.zookeeper.tls.* and the ports of the quorum with secureClientPort and ssl.* of the servers",
+    "Compare masterd.zookeeper.tls.* and the ports of the quorum with secureClientPort and ssl.* of the servers" +
+    ", or conf/zookeeper.pem with theirs. The status page of a master works without these",
   login: "Correct the JAAS file, keytab or ticket; running daemons use it within 30 s",
   anonymous: "Set masterd.zookeeper.sasl.jaas-file, security.kerberos.login.contexts or " +
     "high-availability.zookeeper.client.authorization, and restart the daemons",

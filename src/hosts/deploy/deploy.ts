@@ -25,6 +25,7 @@ import receiveScript from "./receive_configuration.sh" with { type: "text" };
 import {
   fetchSerials,
   type HostSerial,
+  newerHosts,
   nextSerial,
   parseSerial,
   readOwnSerial,
@@ -248,4 +249,33 @@ export async function deployConfiguration(
   );
   calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);
   return calls.exitCode;
+}
+
+/** For commands that edit conf: throws if they could not deploy it. `calls` gets the hosts that fail. */
+export async function requireDeployable(
+  remote: readonly Host[],
+  operation: Operation & { calls: HostCalls },
+): Promise<void> {
+  const { installation, installation: { confDir, homeDir } } = operation;
+  const obstacle = await whyNotDeployable(installation);
+  if (obstacle !== undefined && !installation.package) {
+    throw new OperationError(`Nothing was changed, because conf cannot be deployed. ${obstacle}`);
+  }
+  const directory = installation.package ? confDir : homeDir;
+  const serials = await fetchSerials(remote, { ...operation, directory });
+  const [newer] = newerHosts(serials, { own: await readOwnSerial(directory) });
+  if (newer !== undefined) {
+    throw new OperationError(
+      `Nothing was changed, because this host has missed a deployment. Run the command on ${newer}.`,
+    );
+  }
+}
+
+/** Deploys after such an edit, and returns whether all hosts have it. */
+export async function deployFiles(hosts: readonly Host[], operation: Operation): Promise<boolean> {
+  const remote = hosts.filter(({ isLocal }) => !isLocal);
+  const exitCode = operation.installation.package
+    ? await deployConfiguration(remote, operation)
+    : (await deployTo(remote, operation, { isPartial: true })).exitCode;
+  return exitCode === 0;
 }

@@ -4,6 +4,7 @@ import { findConfFile, hasConfFile } from "../../config/syntax/conf_file.ts";
 import { SECRET_NAME } from "../../config/secrets.ts";
 import { OperationError } from "../errors.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { ifExists, writeDraft } from "../../os/files.ts";
 
 const HEADER = "# Written by masterd init";
 
@@ -22,7 +23,11 @@ export interface GeneratedFile {
 export async function compareFiles(
   bodies: Readonly<Record<string, string>>,
   confDir: string,
-  { exampleDir = `${confDir}.example` }: { exampleDir?: string } = {},
+  { exampleDir = `${confDir}.example`, securedFrom = {} }: {
+    exampleDir?: string;
+    /** What init wrote before `masterd secure` made the same change as `--secure`. */
+    securedFrom?: Readonly<Record<string, string>>;
+  } = {},
 ): Promise<GeneratedFile[]> {
   const files: GeneratedFile[] = [];
   // A new flink-conf.yaml would hide this file.
@@ -30,7 +35,10 @@ export async function compareFiles(
   for (const [name, body] of Object.entries(bodies)) {
     const old = (await findConfFile(confDir, name))?.text;
     const example = (await findConfFile(exampleDir, name))?.text;
-    if (old !== undefined && isGeneratedFrom(old, body)) {
+    const wasSecured = name in securedFrom && old !== undefined &&
+      isGeneratedFrom(old, securedFrom[name]!) &&
+      /^masterd\.(?:zookeeper\.secure: |secure=)true/m.test(old);
+    if (old !== undefined && (wasSecured || isGeneratedFrom(old, body))) {
       files.push({ name, text: old, isKept: true });
     } else if (old === undefined || old === example || isUnchanged(old)) {
       files.push({ name, text: `${header(body)}\n${body}`, isKept: false });
@@ -85,7 +93,7 @@ export async function writeFiles(files: readonly GeneratedFile[], confDir: strin
 /** Only its owner can read such a file. */
 function hasSecret(text: string): boolean {
   return SECRET_NAME.test(text.replace(/^masterd\.token-file: .*/m, "")) ||
-    text.includes("authorization");
+    text.includes("authorization") || text.includes("PRIVATE KEY");
 }
 
 function isUnchanged(text: string): boolean {
@@ -95,4 +103,22 @@ function isUnchanged(text: string): boolean {
 function header(body: string): string {
   const checksum = createHash("sha256").update(body).digest("hex").slice(0, 12);
   return `${HEADER} (${checksum}), which does not overwrite your changes.`;
+}
+
+/** Replaces one file. Keeps link, owner and mode, because the daemons may run as another user. */
+export function rewrite(
+  file: string,
+  text: string,
+  { isDryRun, mode }: { isDryRun?: boolean; mode?: number },
+): void {
+  try {
+    const path = ifExists(() => Deno.realPathSync(file)) ?? file;
+    const old = ifExists(() => Deno.statSync(path));
+    using draft = writeDraft(path, text, { isDurable: true, mode: 0o600 });
+    if (old && Deno.uid() === 0) Deno.chownSync(draft.path, old.uid, old.gid);
+    Deno.chmodSync(draft.path, mode ?? (old?.mode ?? 0o644) & 0o777);
+    if (!isDryRun) Deno.renameSync(draft.path, path);
+  } catch (cause) {
+    throw new OperationError(`Cannot write ${file}: ${(cause as Error).message}.`, { cause });
+  }
 }

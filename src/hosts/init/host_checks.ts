@@ -238,6 +238,14 @@ function* checkZooKeeper(host: InspectedHost): Findings {
   if (server?.kind === "apache" || server?.kind === "auto" && apache !== "absent") {
     yield* checkApache(host);
   }
+  if (server?.isSecure && host.hasSystemd && host.privateParent) {
+    // The scripts and user units need no other user.
+    yield (host.usesUnits || host.uid === 0 ? error : warning)(
+      "sandbox",
+      `in a system unit, ZooKeeper has a user of its own, who cannot enter ${host.privateParent}`,
+      "install masterd elsewhere, such as in /opt/masterd",
+    );
+  }
   for (const id of serverIds.filter((id) => id !== server?.id)) {
     yield warning(
       "unused-data",

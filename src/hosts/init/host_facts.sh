@@ -39,6 +39,10 @@ for directory in "${directories[@]}"; do
   parent=$(existing "$directory")
   [[ -d $parent && -w $parent ]] || fact unwritable "$directory"
 done
+parent=$(realpath -m -- "$home")
+while parent=${parent%/*} && [[ $parent ]]; do
+  [[ ! -e $parent || $(stat -c %A -- "$parent") == *[xt] ]] || fact private-parent "$parent"
+done
 for directory in "${data_dirs[@]}"; do ! is_remote "$directory" || fact remote-data "$directory"; done
 if ((EUID != 0)) && is_remote ~/.config/systemd/user && ! sudo -n -k true 2>/dev/null; then
   fact remote-units ~/.config/systemd/user

@@ -47,6 +47,7 @@ export interface HostNeeds {
     readonly id: number;
     readonly kind: "apache" | "embedded" | "auto";
     readonly isInEnsemble?: boolean;
+    readonly isSecure?: boolean;
     /** Whether this masterd brings Apache ZooKeeper with it. */
     readonly isShipped?: boolean;
   };
@@ -146,6 +147,8 @@ export function parseFacts(
     apacheVersion: /zookeeper-(\d+(?:\.\d+)+)[^/]*$/.exec(one("jar"))?.[1],
     /** JAVA_HOME or ZOOKEEPER_HOME, if the user of the packages cannot read that program in its sandbox. */
     hidden: all("hidden"),
+    /** A parent of the installation that not all users can enter. */
+    privateParent: all("private-parent").at(0),
     /** The file that a login shell reads. */
     profile: one("profile"),
     isInstalled: one("installed") === "yes",

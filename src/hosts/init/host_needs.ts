@@ -35,7 +35,7 @@ export async function hostNeeds(
   const masters = await listedMasters(configuration);
   const workers = await configuredWorkers(configuration);
   const servers = await configuredServers({ confDir, homeDir });
-  const { dataDir, dataLogDir } = await loadZooCfg(confDir, { homeDir });
+  const { dataDir, dataLogDir, isSecure } = await loadZooCfg(confDir, { homeDir });
   const names = new Set([
     ...masters.map(({ host }) => host.name),
     ...zookeeper.servers.map(({ host }) => host),
@@ -121,7 +121,8 @@ export async function hostNeeds(
       server: server &&
         {
           id: server.id,
-          kind: isEnsemble ? "apache" : zookeeper.server,
+          ...isSecure && { isSecure },
+          kind: isEnsemble || isSecure ? "apache" : zookeeper.server,
           isInEnsemble: isEnsemble,
           isShipped,
         },

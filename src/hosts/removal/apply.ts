@@ -1,7 +1,5 @@
 import { listed } from "../../base/text/phrases.ts";
-import { deployConfiguration, deployTo, whyNotDeployable } from "../deploy/deploy.ts";
-import { fetchSerials, newerHosts, readOwnSerial } from "../deploy/serial.ts";
-import { OperationError } from "../errors.ts";
+import { deployFiles, requireDeployable } from "../deploy/deploy.ts";
 import type { Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import { daemonCommand, masterdCommand, type Operation } from "../installation.ts";
@@ -20,24 +18,13 @@ const NOT_CLEARED = "It still has daemons or units.";
 
 /** The hosts that answer and have the installation. Changes nothing, and throws if this host cannot update them. */
 export async function findReachable(removal: Removal, operation: Operation): Promise<Host[]> {
-  const { installation, installation: { confDir, homeDir }, output } = operation;
+  const { installation: { confDir }, output } = operation;
   await unlistHost(removal, { confDir, isDryRun: true });
   if (removal.isLocalOnly) return removal.host.isLocal ? [removal.host] : [];
   const hosts = [removal.host, ...removal.others];
   const remote = hosts.filter(({ isLocal }) => !isLocal);
-  const obstacle = await whyNotDeployable(installation);
-  if (obstacle !== undefined && !installation.package) {
-    throw new OperationError(`Nothing was changed, because conf cannot be deployed. ${obstacle}`);
-  }
-  const directory = installation.package ? confDir : homeDir;
   const calls = new HostCalls(operation);
-  const serials = await fetchSerials(remote, { ...operation, directory, calls });
-  const [newer] = newerHosts(serials, { own: await readOwnSerial(directory) });
-  if (newer !== undefined) {
-    throw new OperationError(
-      `Nothing was changed, because this host has missed a deployment. Run the command on ${newer}.`,
-    );
-  }
+  await requireDeployable(remote, { ...operation, calls });
   for (const host of hosts) {
     const failure = calls.failureOf(host);
     if (failure) output.printError(`[WARN] Skipping ${host.name}: ${failure.reason}`);
@@ -61,19 +48,11 @@ export async function applyRemoval(
   const problems = [
     missed.length > 0 && `conf is not updated on ${listed(missed)}.`,
     // Also to the removed host, where start-cluster would otherwise start its master again.
-    !await deploy(reachable, operation) && "The deployment has failed.",
+    !await deployFiles(reachable, operation) && "The deployment has failed.",
     wasReached && !await clearHost(removal, operation) && NOT_CLEARED,
     !await reload(removal, operation) && "A daemon has rejected the configuration.",
   ];
   return { wasReached, problems: problems.filter((problem) => problem !== false) };
-}
-
-async function deploy(hosts: readonly Host[], operation: Operation): Promise<boolean> {
-  const remote = hosts.filter(({ isLocal }) => !isLocal);
-  const exitCode = operation.installation.package
-    ? await deployConfiguration(remote, operation)
-    : (await deployTo(remote, operation, { isPartial: true })).exitCode;
-  return exitCode === 0;
 }
 
 async function clearHost({ host, server }: Removal, operation: Operation): Promise<boolean> {

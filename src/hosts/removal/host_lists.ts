@@ -2,9 +2,7 @@ import { join } from "node:path";
 import { findConfFile, loadWitnesses, workersFile } from "../../config/syntax/conf_file.ts";
 import { parseHostLines } from "../../config/syntax/host_lines.ts";
 import { normalHost } from "../../net/locality.ts";
-import { ifExists, writeDraft } from "../../os/files.ts";
-import { OperationError } from "../errors.ts";
-import { editedText } from "../init/generated_files.ts";
+import { editedText, rewrite } from "../init/generated_files.ts";
 import { hostLine, WEB_PORT, WITNESSES_NOTE } from "../init/plan.ts";
 import type { Removal } from "./plan.ts";
 
@@ -34,18 +32,4 @@ export async function unlistHost(
 
 function isFor(name: string): (line: { host: string }) => boolean {
   return ({ host }) => normalHost(host) === normalHost(name);
-}
-
-/** Keeps link, owner and mode, because the daemons may run as another user. */
-function rewrite(file: string, text: string, { isDryRun }: { isDryRun?: boolean }): void {
-  try {
-    const path = ifExists(() => Deno.realPathSync(file)) ?? file;
-    const old = ifExists(() => Deno.statSync(path));
-    using draft = writeDraft(path, text, { isDurable: true });
-    if (old && Deno.uid() === 0) Deno.chownSync(draft.path, old.uid, old.gid);
-    Deno.chmodSync(draft.path, (old?.mode ?? 0o644) & 0o777);
-    if (!isDryRun) Deno.renameSync(draft.path, path);
-  } catch (cause) {
-    throw new OperationError(`Cannot write ${file}: ${(cause as Error).message}.`, { cause });
-  }
 }

@@ -3,6 +3,7 @@
  * or else the owner of its data and the variables of this shell.
  * @module
  */
+import { join } from "node:path";
 import * as v from "valibot";
 import type { Environment } from "../../config/environment.ts";
 import { loadZooCfg } from "../../config/syntax/conf_file.ts";
@@ -16,6 +17,8 @@ import { call } from "../units/systemd.ts";
 import { findUnits, type Unit } from "../units/unit.ts";
 import { runStartStep, StartReport, type StartStep } from "./start_steps.ts";
 import { TRIAL_TIMEOUT_MS } from "./trial.ts";
+import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
+import { hasServerAccount } from "../units/server_account.ts";
 
 interface Caller {
   /** Set for commands that only look. They use no sudo, and their shell need not be the one that starts servers. */
@@ -53,6 +56,12 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
     return await runStartStep(step, caller.signal);
   }
   if (!isRoot && caller.isPassive) throw new OperationError(`it runs as another user (UID ${uid})`);
+  if (unit && hasServerAccount(unit)) {
+    step.files = {};
+    for (const name of ["zoo.cfg", KEY_FILE]) {
+      step.files[name] = await unit.systemd.run(["cat", join(step.confDir, name)]);
+    }
+  }
   const reply = await call([
     ...isRoot ? [] : ["sudo", "-n"],
     ...[

@@ -26,6 +26,8 @@ export interface StartStep extends LocalServer {
   readonly isEnvironmentPartial?: boolean;
   /** The directories that the sandbox of its unit hides. */
   readonly hidden?: readonly string[];
+  /** The content of the configuration directory, for a server whose unit gives it copies. */
+  readonly files?: Record<string, string>;
 }
 
 /** Hosts exchange this, so its fields must keep their meaning. */
@@ -40,6 +42,21 @@ export const StartReport = v.object({
 });
 
 export async function runStartStep(step: StartStep, signal: AbortSignal): Promise<StartReport> {
+  if (step.files === undefined) return await runStep(step, signal);
+  const parent = await Deno.makeTempDir({ prefix: "masterd-server-" });
+  try {
+    const confDir = `${parent}/conf`;
+    await Deno.mkdir(confDir, { mode: 0o700 });
+    for (const [name, text] of Object.entries(step.files)) {
+      await Deno.writeTextFile(`${confDir}/${name}`, text);
+    }
+    return await runStep({ ...step, confDir }, signal);
+  } finally {
+    await Deno.remove(parent, { recursive: true });
+  }
+}
+
+async function runStep(step: StartStep, signal: AbortSignal): Promise<StartReport> {
   const report: StartReport = {};
   try {
     const server = { ...step, environment: await environmentOf(step) };
@@ -75,6 +92,7 @@ async function environmentOf(step: StartStep): Promise<StartStep["environment"]>
 
 async function check(start: NextStart, step: StartStep): Promise<void> {
   for (const path of await checkNextStart(start)) {
+    if (step.files && path.startsWith(step.confDir)) continue;
     if (isHidden(path, step) || isHidden(await Deno.realPath(path), step)) {
       throw new StartError(`The sandbox of its unit hides ${path}`);
     }

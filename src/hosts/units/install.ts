@@ -34,6 +34,13 @@ import {
   type UnitSetup,
   unitText,
 } from "./unit_file.ts";
+import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
+import {
+  daemonUserOf,
+  hasServerAccount,
+  prepareServerAccount,
+  returnServerData,
+} from "./server_account.ts";
 
 /** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
 export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
@@ -164,6 +171,7 @@ async function removeUnit(unit: Unit, { host, output }: Settings): Promise<void>
   const { name, systemd } = unit;
   await systemd.control(["disable", name]);
   if (await isRunning(unit)) return output.print(`Disabled ${name} on ${host}; it still runs.`);
+  await returnServerData(unit);
   const isTemplate = unit.text === undefined;
   const files = (isTemplate ? dropInsOf(unit) : [name, releaseUnitOf(name)]).map((file) =>
     join(systemd.directory, file)
@@ -203,7 +211,7 @@ async function chooseSetup(
   }
   const login = await currentUser() ?? `${Deno.uid()}`;
   if (scope === "user") await systemd.enableLingering(login);
-  const fixed = scope === "user" ? login : isRoot ? "root" : old?.text?.match(/^User=(.*)/m)?.[1];
+  const fixed = scope === "user" ? login : isRoot ? "root" : old && daemonUserOf(old);
   return {
     ...settings,
     systemd,
@@ -253,12 +261,22 @@ async function writeUnits(
       releaseText !==
         ifExists(() => Deno.readTextFileSync(join(systemd.directory, releaseUnitOf(name))))
   );
-  if (changed.length === 0) return units;
-  const directories = [pidDir, logDir, ...all.flatMap(({ directories = [] }) => directories)];
+  if (changed.length === 0 && !await isKeyOfRoot(setup)) return units;
+  for (const old of installed.filter(hasServerAccount)) {
+    if (!changed.some((unit) => unit.name === old.name && !hasServerAccount(unit))) continue;
+    if (await isRunning(old)) {
+      throw new OperationError(`Stop ${old.name} first, because its data must change its owner.`);
+    }
+    await returnServerData(old);
+  }
+  const serverData = scope === "system" ? all.flatMap(({ serverData = [] }) => serverData) : [];
+  const directories = [pidDir, logDir, ...all.flatMap(({ directories = [] }) => directories)]
+    .filter((path) => !serverData.includes(path));
   const identityDir = all.find(({ identityDir }) => identityDir)?.identityDir ?? "";
   await systemd.run(["bash", "-s", user, confDir, identityDir, ...directories], {
     input: withoutComments(prepareUser),
   });
+  if (serverData.length > 0) await prepareServerAccount(serverData, setup);
   if (!existsSync(setup.environmentFile)) {
     await systemd.write(environmentName(systemd, setup), environmentText(Deno.env.toObject()), {
       isPrivate: true,
@@ -270,6 +288,12 @@ async function writeUnits(
   }
   await systemd.control(["daemon-reload"]);
   return units;
+}
+
+/** Whether root has written a key that the daemons need under another user. */
+async function isKeyOfRoot({ confDir, user }: Setup): Promise<boolean> {
+  const info = await Deno.stat(join(confDir, KEY_FILE)).catch(() => undefined);
+  return user !== "root" && info?.uid === 0;
 }
 
 /** A setting of the kernel, or a capability of the program's file, can allow low ports. */

@@ -53,6 +53,7 @@ export async function unitNeeds(
       name: `${id}`,
       command: [join(programDirOf(settings), "bin/zookeeper.sh"), "start-foreground", `${id}`],
       directories: [zooCfg!.dataDir ?? join(homeDir, "state"), zooCfg!.dataLogDir ?? []].flat(),
+      ...zooCfg!.isSecure && { serverData: serverDataOf(zooCfg!, { id, homeDir }) },
       isOptional: !isManaged,
     })),
     ...(await configuredMasters(configuration)).filter(isHere).map(({ host, port }): UnitNeeds => ({
@@ -75,6 +76,14 @@ export async function unitNeeds(
       capabilities: portCapabilities([service.forward?.port]),
     })),
   ];
+}
+
+/** The directories with the data of a server that is alone on its host. It needs no access to them. */
+export function serverDataOf(
+  { dataDir, dataLogDir }: ZooCfg,
+  { id, homeDir }: { id: number; homeDir: string },
+): string[] {
+  return [dataDir ?? join(homeDir, "state", `zookeeper-${id}`), dataLogDir ?? []].flat();
 }
 
 /** What a running master compares with its unit. Unlike `unitNeeds()`, it looks up no names. */

@@ -9,7 +9,7 @@ as_user() {
   if ((EUID == 0)); then setpriv --reuid "$user" --regid "$(id -g "$user")" --init-groups "$@"; else "$@"; fi
 }
 create() { as_user mkdir -p "$1" 2>/dev/null || [[ -e $1 ]] || install -d -o "$user" "$1"; }
-for file in "$conf"/{tokens,flink-conf.yaml}; do
+for file in "$conf"/{tokens,zookeeper.pem,flink-conf.yaml}; do
   [[ ! -O $file ]] || as_user test -r "$file" || chown --no-dereference "$user" "$file" || exit
 done
 # First, because root would own it as the parent of another directory.

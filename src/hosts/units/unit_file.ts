@@ -12,6 +12,7 @@ import { WATCHDOG_SETTINGS } from "../../os/systemd/watchdog_settings.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { type DaemonKind, type DaemonSettings, logFileOf } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
+import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
 
 /** What a daemon needs from its unit. */
 export interface UnitNeeds {
@@ -28,6 +29,8 @@ export interface UnitNeeds {
   readonly device?: string;
   /** Directories that must be writable, besides those for logs and PID files. They are created. */
   readonly directories?: readonly string[];
+  /** The data directories of a secure server, which has a user of its own in a system unit. */
+  readonly serverData?: readonly string[];
   /** The directory for the identity of the host. It is created if possible; otherwise, the log directory is used. */
   readonly identityDir?: string;
   /** Directories of the command that the sandbox must leave writable. */
@@ -55,9 +58,13 @@ export interface UnitSetup extends Omit<DaemonSettings, "kind"> {
 }
 
 export const HEADER = "# Written by masterd install-units";
+export const SERVER_USER = "masterd-zookeeper";
 
 /** For os/locked_program.ts. Commands inherit it, so a fixed size could lower the limit that a host gives them. */
 const LOCKED_MEMORY = "LimitMEMLOCK=infinity";
+
+/** The daemon undoes this for its program, which CPUWeight= would include. */
+const PRIORITY = [`Nice=${HIGHEST_NICE}`, `Environment=${NICE_VARIABLE}=${HIGHEST_NICE}`];
 
 /** As in conf/systemd. */
 const SANDBOX = [
@@ -102,8 +109,10 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }):
     setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
     "StartLimitIntervalSec=0",
     "\n[Service]",
-    processLines(needs, setup),
-    scope === "system" && privilegeLines(needs, setup),
+    scope === "system" && needs.serverData ? secureServerLines(needs, setup) : [
+      processLines(needs, setup),
+      scope === "system" && privilegeLines(needs, setup),
+    ],
     "\n[Install]",
     `WantedBy=${BOOT_TARGETS[scope]}\n`,
   ].flat(3).filter(Boolean).join("\n");
@@ -242,6 +251,58 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
 }
 
 /**
+ * Runs as root while the server is stopped, so it also covers restored data, and that of a start by the scripts. It
+ * refuses a directory with other content, to which a mistake or a link could lead.
+ */
+const TAKE_DATA = [
+  'umask 022 && mkdir -p -- "$0" && cd -- "$0" || exit',
+  "[[ -e myid || -d version-2 || -e $1/myid || -z $(ls -A -I lost+found) ]] || " +
+  '{ echo "$0 has other content than data of ZooKeeper" >&2; exit 1; }',
+  `chmod 700 . && chown -hR ${SERVER_USER}: .`,
+].join("; ");
+
+/**
+ * Gives the server a configuration directory without the secrets of the masters. The user of the daemons reads the
+ * files, so that a link among them reveals nothing of root.
+ */
+const COPY_FILES = [
+  "set -eo pipefail",
+  `put() { install -T -m 400 -o ${SERVER_USER} /dev/stdin "$1"; }`,
+  `for name in zoo.cfg ${KEY_FILE}`,
+  'do setpriv --reuid "$0" --regid "$(id -g "$0")" --init-groups cat -- "$1/$name" | put "$2/$name"',
+  "done",
+  ': | put "$2/flink-conf.yaml"',
+].join("; ");
+
+/** The scripts are part of the unit, because root must not run a file that another user may own. */
+function secureServerLines({ name, command, serverData = [] }: UnitNeeds, setup: UnitSetup): Lines {
+  const { homeDir, confDir, program, user } = setup;
+  const variables = { MASTERD_HOME: homeDir, MASTERD_CONF_DIR: confDir, MASTERD_BIN: program };
+  const asRoot = (...args: string[]): string =>
+    `ExecStartPre=+${commandLine(["-i", "PATH=/usr/bin:/bin", "bash", "--norc", "-c", ...args])}`;
+  const runtime = ["MASTERD_CONF_DIR", "FLINK_PID_DIR", "FLINK_LOG_DIR"].map((name) =>
+    `${name}=%t/%N`
+  );
+  return [
+    // systemd ignores these. server_account.ts reads them.
+    [`X-DaemonUser=${user}`, ...serverData.map((path) => `X-Data=${path}`)],
+    `WorkingDirectory=${escaped(homeDir)}`,
+    `EnvironmentFile=-${escaped(setup.environmentFile)}`,
+    Object.entries(variables).map((variable) => `Environment=${word(variable.join("="))}`),
+    "Environment=MASTERD_UNIT=%n",
+    serverData.map((path) => asRoot(TAKE_DATA, path, name)),
+    `${asRoot(COPY_FILES, user, confDir)} %t/%N`,
+    `ExecStart=/usr/bin/env -u HIGH_AVAILABILITY ${runtime.join(" ")} ${commandLine(command)}`,
+    ["SuccessExitStatus=143", "Restart=always", "RestartSec=1s"],
+    `RestartPreventExitStatus=${EXIT_USAGE} ${EXIT_UNUSABLE_FILE} ${EXIT_CONFIGURATION}`,
+    ["LimitNOFILE=65536", "TasksMax=infinity", "SyslogIdentifier=%N"],
+    ["RuntimeDirectory=%N", "RuntimeDirectoryMode=0700"],
+    [`User=${SERVER_USER}`, ...PRIORITY, "ProtectControlGroups=yes"],
+    sandboxLines({}, { writable: serverData, visible: [homeDir, confDir, program] }),
+  ];
+}
+
+/**
  * Only the user of the packages gets a sandbox. The commands of other users have worked under the scripts, and no
  * configuration says which files and devices they use.
  */
@@ -253,24 +314,31 @@ function privilegeLines(needs: UnitNeeds, setup: UnitSetup): Lines {
   const { capabilities = [], identityDir = [], directories = [], writable = [], device } = needs;
   const { user, homeDir, confDir, pidDir, logDir } = setup;
   const paths = [...new Set([homeDir, pidDir, logDir, identityDir, directories, writable].flat())];
-  const uses = (pattern: RegExp) => [confDir, ...paths].some((path) => pattern.test(`${path}/`));
   return [
     `User=${user}`,
-    // The daemon undoes this for its program, which CPUWeight= would include.
-    [`Nice=${HIGHEST_NICE}`, `Environment=${NICE_VARIABLE}=${HIGHEST_NICE}`],
+    PRIORITY,
     user !== "root" && `AmbientCapabilities=${capabilities.join(" ")}`,
     // If the device is missing, the master must still start, and report it.
     user !== "root" && device && `ExecStartPre=-+${commandLine(["chown", user, device])}`,
-    isSandboxed(setup) && [
-      `CapabilityBoundingSet=${capabilities.join(" ")}`,
-      `ReadWritePaths=${paths.map((path) => word(`-${path}`)).join(" ")}`,
-      `ProtectHome=${uses(/^\/(?:home|root)\//) ? "read-only" : "yes"}`,
-      `PrivateTmp=${uses(/^(?:\/var)?\/tmp\//) ? "no" : "yes"}`,
-      "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK" +
-      (capabilities.includes("CAP_NET_RAW") ? " AF_PACKET" : ""),
-      ...device ? ["DevicePolicy=closed", `DeviceAllow=${device} w`] : ["PrivateDevices=yes"],
-      ...SANDBOX,
-    ],
+    isSandboxed(setup) && sandboxLines(needs, { writable: paths, visible: [confDir] }),
+  ];
+}
+
+function sandboxLines(
+  { capabilities = [], device }: Partial<UnitNeeds>,
+  { writable, visible }: { writable: readonly string[]; visible: readonly string[] },
+): string[] {
+  const uses = (pattern: RegExp) =>
+    [...visible, ...writable].some((path) => pattern.test(`${path}/`));
+  return [
+    `CapabilityBoundingSet=${capabilities.join(" ")}`,
+    `ReadWritePaths=${writable.map((path) => word(`-${path}`)).join(" ")}`,
+    `ProtectHome=${uses(/^\/(?:home|root)\//) ? "read-only" : "yes"}`,
+    `PrivateTmp=${uses(/^(?:\/var)?\/tmp\//) ? "no" : "yes"}`,
+    "RestrictAddressFamilies=AF_UNIX AF_INET AF_INET6 AF_NETLINK" +
+    (capabilities.includes("CAP_NET_RAW") ? " AF_PACKET" : ""),
+    ...device ? ["DevicePolicy=closed", `DeviceAllow=${device} w`] : ["PrivateDevices=yes"],
+    ...SANDBOX,
   ];
 }
 

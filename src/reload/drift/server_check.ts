@@ -68,10 +68,14 @@ export class ServerCheck {
     const { confDir, homeDir } = this.#source;
     const zooCfg = await loadZooCfg(confDir, { homeDir });
     const servers = new Map<number, string>();
+    // A secure server has a user of its own. Root still notices what is missing.
+    const isRootOfSecure = zooCfg.isSecure && Deno.uid() === 0;
     for (const peerId of usedServerIds(zooCfg, { zookeeper, isLocal: localHostTest() })) {
       const data = await findServerData(zooCfg, { peerId, homeDir });
       // If the data of a known server is no longer accessible, the test must say so.
-      const dataDir = data?.uid === Deno.uid() ? data.dataDir : this.#servers.get(peerId);
+      const dataDir = data && (data.uid === Deno.uid() || isRootOfSecure)
+        ? data.dataDir
+        : this.#servers.get(peerId);
       if (dataDir !== undefined) servers.set(peerId, dataDir);
     }
     return servers;

@@ -25,3 +25,13 @@ export interface SaslSettings {
 export function accessOf({ tls, sasl, authorization }: AccessSettings): AccessSettings | undefined {
   return tls || sasl || authorization?.length ? { tls, sasl, authorization } : undefined;
 }
+
+/** TLS with the key that all servers and clients of a secure ensemble share. Its certificate names no host. */
+export function sharedKeyTls(path: string): TlsClientSettings {
+  return { caFile: path, certFile: path, keyFile: path, verifiesHostName: false };
+}
+
+/** The file of that key; undefined for any other settings. */
+export function sharedKeyOf(tls: TlsClientSettings | undefined): string | undefined {
+  return tls?.verifiesHostName === false && tls.caFile === tls.keyFile ? tls.keyFile : undefined;
+}

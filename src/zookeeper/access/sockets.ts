@@ -12,6 +12,7 @@ import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
+import { sharedKeyOf } from "./settings.ts";
 
 type Target = Parameters<OpenSocket>;
 
@@ -25,8 +26,10 @@ const UNREACHABLE = /ConnectionRefused|UNREACH/i;
 
 const PLAIN_PORT = "this port does not use TLS: write the secureClientPort into the quorum, " +
   "or set masterd.zookeeper.tls.enabled: false";
+const OPEN_PORT = "it runs without a key: use masterd secure in the installation that runs it, " +
+  "or remove masterd.zookeeper.secure";
 const TLS_PORT = "this port expects TLS: set masterd.zookeeper.tls.enabled: true, " +
-  "or write the clientPort into the quorum";
+  "or write the clientPort into the quorum; if masterd has secured it, run masterd secure --key-from DIRECTORY";
 
 /** How to reach the servers. */
 export interface Transport {
@@ -56,8 +59,11 @@ export function transport(tls: TlsClientSettings | undefined): Transport {
       if (!(error instanceof TlsError) || error.kind === "closed") {
         throw await explainClose(...target) ?? error;
       }
+      if (error.kind === "unknown-ca" && sharedKeyOf(tls)) {
+        throw refusal(target, `it has another key than ${sharedKeyOf(tls)}`);
+      }
       if (error.kind === "refused") throw refusal(target, clientCertificateAdvice(tls));
-      throw refusal(target, error.kind === "not-tls" ? PLAIN_PORT : error.message);
+      throw refusal(target, error.kind === "not-tls" ? plainPortAdvice(tls) : error.message);
     });
   return { openSocket, explainClose };
 }
@@ -87,7 +93,11 @@ async function readToEnd(socket: Socket): Promise<string> {
   const chunk = new Uint8Array(4096);
   let text = "";
   for (let length = 0; length <= MAX_ANSWER_BYTES;) {
-    const count = await socket.read(chunk);
+    const count = await socket.read(chunk).catch((error) => {
+      // A server that has not read all of the request resets the connection after its answer.
+      if (length > 0 && error instanceof Deno.errors.ConnectionReset) return null;
+      throw error;
+    });
     if (count === null) return text + decoder.decode();
     length += count;
     text += decoder.decode(chunk.subarray(0, count), { stream: true });
@@ -119,7 +129,7 @@ async function findMismatch(
   }
   // With TLS 1.3, a server checks the certificate of the client after the handshake.
   if (configured === "closed") return clientCertificateAdvice(tls);
-  return await probe(target, undefined) === "answered" ? PLAIN_PORT : undefined;
+  return await probe(target, undefined) === "answered" ? plainPortAdvice(tls) : undefined;
 }
 
 /** `closed`: after the connection was established; `unverified`: the server uses TLS, but the handshake failed. */
@@ -141,6 +151,10 @@ async function probe(
       !["closed", "not-tls", "files"].includes(error.kind);
     return usesTls ? "unverified" : "failed";
   }
+}
+
+function plainPortAdvice(tls: TlsClientSettings): string {
+  return sharedKeyOf(tls) ? OPEN_PORT : PLAIN_PORT;
 }
 
 function clientCertificateAdvice({ certFile }: TlsClientSettings): string {

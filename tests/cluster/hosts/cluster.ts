@@ -85,8 +85,11 @@ export class InitCluster {
 
   /** Waits until all servers serve and all masters can lead. Returns the host of ZooKeeper's leader. */
   async whole(): Promise<Host> {
-    const script = "curl --noproxy '*' -fsm 2 -o /dev/null localhost:8081/ready && " +
-      "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
+    const key = `${HOME}/conf/zookeeper.pem`;
+    const askServer = existsSync(this.hosts[0]!.path(key))
+      ? `printf srvr | timeout 5 openssl s_client -quiet -cert ${key} 127.0.0.1:2181 | grep Mode`
+      : "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
+    const script = `curl --noproxy '*' -fsm 2 -o /dev/null localhost:8081/ready && ${askServer}`;
     const modes = await until(
       () => Promise.all(this.hosts.map((host) => run(host, script))),
       (modes) => modes.includes("Mode: leader"),

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { createHash } from "node:crypto";
 import { connect } from "#zookeeper";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
@@ -47,4 +48,24 @@ Deno.test("znode set-acl repairs wrong-acl, and znode create a missing chroot", 
   );
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   assert.ok(await zk.exists("/a/b"));
+});
+
+Deno.test("znode set-acl refuses an ACL that would lock masterd out", async () => {
+  await using cluster = await workerCluster({});
+  await using zk = await connect(cluster.server.address, { signal: testTimeout() });
+  await zk.createPath(LATCH);
+  await Deno.writeTextFile(`${cluster.home.homeDir}/conf/workers`, "192.0.2.1\n");
+  const login = "high-availability.zookeeper.client.authorization=digest:ann:secret";
+  const setAcl = (acl: string) => cluster.home.run("znode", "set-acl", CLUSTER, acl, "-D", login);
+  for (
+    const acl of ["digest:ann:secret:cdrwa", "auth::cdrw", "world:anyone:r", "ip:127.0.0.1:cdrwa"]
+  ) {
+    const { code, text } = await setAcl(acl);
+    assert.equal(code, 1, acl);
+    assert.match(text, /would lock masterd (on 192.0.2.1 )?out/);
+    assert.equal((await zk.getAcl(LATCH)).stat.aversion, 0);
+  }
+  const hash = createHash("sha1").update("ann:secret").digest("base64");
+  assert.equal((await setAcl(`digest:ann:${hash}:cdwa,world:anyone:r`)).code, 0);
+  assert.deepEqual((await zk.getChildren(CLUSTER)).children, ["leader"]);
 });

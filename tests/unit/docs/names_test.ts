@@ -12,8 +12,9 @@ const CALL =
   /(?:(?:^|[$<]\(|[$&|] |(?<!dist)\/)masterd(?:\.sh)? +(?=[a-z])|\bbin\/(?=[a-z-]+-(?:cluster|quorum|restart)\.sh))(.*?)(?= -- | [#|&] |&&|[);]|$)/g;
 const KEY =
   /(?<![\w./-])(?:masterd|high-availability|env|rest|jobmanager|taskmanager|heartbeat|cluster|security|s3)\.[a-z][\w.*-]*/g;
-/** Names that only look like keys of masterd: files, and Presto's keys. */
-const FOREIGN = /\.(sh|ts|new|credentials|keystore|p12|rules|yml|conf|1)$|^s3\.sse\./;
+/** Names that only look like keys of masterd: files, Presto's keys, and a setting of zoo.cfg. */
+const FOREIGN =
+  /\.(sh|ts|new|credentials|keystore|p12|rules|yml|conf|1)$|^s3\.sse\.|^masterd\.secure$/;
 
 /** The lines of code blocks, and the code in the text. Blocks of the kind `text` are output. */
 function codeOf(page: string): string[] {

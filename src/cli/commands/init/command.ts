@@ -21,6 +21,7 @@ export const INIT: Declaration = {
   ],
   operands: { usage: "[[USER@]HOST[:PORT]...]", min: 0, max: Infinity },
   options: {
+    "secure": flag("Closes ZooKeeper to all who lack the key that init writes into conf"),
     "command": text("COMMAND", "Command that runs only on the leader"),
     "unit": {
       kind: "list",
@@ -50,6 +51,11 @@ export const INIT: Declaration = {
       "directory",
     ),
     "zookeeper": text("HOST:PORT,...", "Uses existing ZooKeeper servers; needs -z"),
+    "key-from": text(
+      "DIRECTORY",
+      "With --zookeeper: installation that has the key of those servers",
+      "directory",
+    ),
     "zookeeper-port": text("PORT", "Client port of the cluster's own servers (default: 2181)"),
     "skip-checks": flag("Does not contact the hosts"),
     "dry-run": flag("Only prints the files"),
@@ -57,10 +63,16 @@ export const INIT: Declaration = {
   },
   examples: [
     ["init", "Configure a cluster on this host"],
-    ["init host1 host2 host3 --command /opt/app/master --ready 7000", "Configure three hosts"],
-    ["init host1 host2 host3 --unit nginx --virtual-ip 10.0.0.9/24", "Fail over a systemd unit"],
     [
-      "init host1 host2 --witness host3 --virtual-ip 10.0.0.9/24 --check 80",
+      "init host1 host2 host3 --secure --command /opt/app/master --ready 7000",
+      "Configure three hosts",
+    ],
+    [
+      "init host1 host2 host3 --secure --unit nginx --virtual-ip 10.0.0.9/24",
+      "Fail over a systemd unit",
+    ],
+    [
+      "init host1 host2 --witness host3 --secure --virtual-ip 10.0.0.9/24 --check 80",
       "Keep an address on a host that serves port 80",
     ],
   ],

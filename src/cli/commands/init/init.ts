@@ -53,6 +53,7 @@ import type { Options } from "../../options.ts";
 import { counted, listed } from "../../../base/text/phrases.ts";
 import { type Host, listedMasters, type MasterDaemon } from "../../../hosts/host.ts";
 import { parseUnitNames } from "../../../config/values/unit_names.ts";
+import { chooseKey, requireAdmission, securePlan, warnIfOpen } from "./security.ts";
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
@@ -81,10 +82,12 @@ export async function init(context: CommandContext): Promise<number> {
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
   const planned = { ...request, previous, settings: [...tokens, ...request.settings] };
+  const key = await chooseKey(request, context);
+  const open = planCluster(planned);
   const bodies = {
     // The list of an earlier call must not stay.
     ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
-    ...planCluster(planned),
+    ...key ? securePlan(open, request) : open,
   };
   if (options.flag("dry-run")) {
     const units = new Map(request.settings).get(KEYS.jobmanagerUnits.name);
@@ -95,9 +98,16 @@ export async function init(context: CommandContext): Promise<number> {
     return EXIT_OK;
   }
   const exampleDir = context.package && join(context.package.directory, "conf.example");
-  const files = await compareFiles(bodies, confDir, { exampleDir });
+  const compare = async (): Promise<GeneratedFile[]> => [
+    ...key ? [key] : [],
+    ...await compareFiles(bodies, confDir, { exampleDir, securedFrom: open }),
+  ];
+  const files = await compare();
   const tokenFiles = tokens.length > 0 ? [await tokenFile(confDir)] : [];
+  // The checks of existing servers use the key in the temporary copy.
+  await using cleanup = new AsyncDisposableStack();
   const { configuration, needs, masters } = await validate(files, {
+    cleanup,
     ...directories,
     ...request,
     tokenFiles,
@@ -105,6 +115,9 @@ export async function init(context: CommandContext): Promise<number> {
   });
   return await runOperation(context, configuration, async (operation) => {
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
+    if (inspected && hasSetting(request.settings, KEYS.quorum)) {
+      await requireAdmission(configuration.zookeeper, operation.signal);
+    }
     if (inspected) {
       const lacksWatchdogChoice = !configuration.watchdog && !options.flag("no-watchdog");
       await requireSafeUnits(configuration, {
@@ -114,7 +127,7 @@ export async function init(context: CommandContext): Promise<number> {
       });
     }
     // The checks can take long enough for somebody to edit a file.
-    const changed = [...await compareFiles(bodies, confDir, { exampleDir }), ...tokenFiles]
+    const changed = [...await compare(), ...tokenFiles]
       .filter(({ isKept }) => !isKept);
     await warnOfChanges(configuration, { ...directories, context });
     await completeInstallation(context, { isNew: true });
@@ -139,6 +152,7 @@ export async function init(context: CommandContext): Promise<number> {
       );
     }
     reportServers(needs, request, context);
+    await warnIfOpen(context);
     if (!request.omitsWorkers && !configuration.taskmanager.command) {
       context.print(
         "Workers are optional, and can run a second command (--worker-command); --no-workers omits them.",
@@ -240,6 +254,7 @@ async function validate(
   files: readonly GeneratedFile[],
   options: Directories & {
     clientPort: number;
+    cleanup: AsyncDisposableStack;
     tokenFiles: readonly GeneratedFile[];
     context: CommandContext;
   },
@@ -248,39 +263,36 @@ async function validate(
   // `su` and `sudo` can keep the TMPDIR of another user, which is not writable.
   const create = () => Deno.makeTempDir().catch(() => Deno.makeTempDir({ dir: "/tmp" }));
   const parent = await asLocalFileError("create a temporary directory", create);
-  try {
-    const confDir = join(parent, basename(options.confDir));
-    await writeFiles([...files, ...options.tokenFiles], confDir);
-    const loaded = await readConfiguration({
-      confDir,
-      homeDir,
-      environment,
-      dynamicProperties: options.tokenFiles.map(({ name }) =>
-        `${KEYS.tokenFile.name}=${join(confDir, name)}`
-      ),
-    });
-    const { configuration } = loaded;
-    const preflight = await runPreflight(loaded, {
-      homeDir,
-      zookeeperHome: environment.ZOOKEEPER_HOME,
-      isIncomplete: loaded.problems.length > 0,
-      // checkHosts() warns of it.
-      acceptsTakenAddress: true,
-    });
-    const withoutPlace = ({ key, message }: Problem) => ({ key, message });
-    printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });
-    const problems = [...loaded.problems, ...preflight.problems];
-    if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
-    const usesUnits = usesPackageUser(options) ||
-      configuration.jobmanager.command?.units !== undefined;
-    return {
-      configuration,
-      masters: await listedMasters(configuration),
-      needs: await hostNeeds(configuration, { ...options, usesUnits }),
-    };
-  } finally {
-    await Deno.remove(parent, { recursive: true });
-  }
+  options.cleanup.defer(() => Deno.remove(parent, { recursive: true }));
+  const confDir = join(parent, basename(options.confDir));
+  await writeFiles([...files, ...options.tokenFiles], confDir);
+  const loaded = await readConfiguration({
+    confDir,
+    homeDir,
+    environment,
+    dynamicProperties: options.tokenFiles.map(({ name }) =>
+      `${KEYS.tokenFile.name}=${join(confDir, name)}`
+    ),
+  });
+  const { configuration } = loaded;
+  const preflight = await runPreflight(loaded, {
+    homeDir,
+    zookeeperHome: environment.ZOOKEEPER_HOME,
+    isIncomplete: loaded.problems.length > 0,
+    // checkHosts() warns of it.
+    acceptsTakenAddress: true,
+  });
+  const withoutPlace = ({ key, message }: Problem) => ({ key, message });
+  printWarnings([...loaded.warnings, ...preflight.warnings].map(withoutPlace), { printError });
+  const problems = [...loaded.problems, ...preflight.problems];
+  if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
+  const usesUnits = usesPackageUser(options) ||
+    configuration.jobmanager.command?.units !== undefined;
+  return {
+    configuration,
+    masters: await listedMasters(configuration),
+    needs: await hostNeeds(configuration, { ...options, usesUnits }),
+  };
 }
 
 /** Prints the findings of all hosts, and throws if there is an error among them. */

@@ -19,6 +19,7 @@ import { EXIT_FAILED, EXIT_OK, EXIT_TRY_AGAIN } from "../../../base/exit_codes.t
 import { interruptible } from "../../interruption.ts";
 import { styledTitles, table } from "../../../base/text/table.ts";
 import { styleFor } from "../../../base/text/style.ts";
+import { requireKey } from "../../key_access.ts";
 
 /** The timeout of a request to a server. */
 const REQUEST_TIMEOUT_MS = 3000;
@@ -34,8 +35,10 @@ export async function quorumStatus(context: CommandContext): Promise<number> {
   const directories = findDirectories(context);
   const zooCfg = await loadZooCfg(directories.confDir, directories);
   requireServers(zooCfg);
-  const tls = zooCfg.secureClient &&
-    (await readConfiguration(sourceFor(context))).configuration.zookeeper.tls;
+  const configuration = zooCfg.secureClient &&
+    (await readConfiguration(sourceFor(context))).configuration;
+  if (configuration) await requireKey(configuration, context);
+  const tls = configuration?.zookeeper.tls;
   return await interruptible(context, async (signal) => {
     const status = await awaitQuorum(zooCfg, { waitMs, tls, signal });
     const { servers, verdict } = status;

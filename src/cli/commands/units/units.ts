@@ -189,7 +189,7 @@ function withOption(context: CommandContext, name: string, ...values: string[]):
 }
 
 /** The settings that the scripts would have. */
-async function localSettings(
+export async function localSettings(
   context: CommandContext,
   configuration: Configuration,
 ): Promise<DaemonSettings> {

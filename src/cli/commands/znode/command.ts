@@ -11,6 +11,7 @@ export const ZNODE: Declaration = {
     "Uses the servers and credentials of the configuration. If the quorum ends with a path, PATH starts there.",
     "create makes an empty node and its parents. delete removes a persistent node without children. set-acl replaces",
     "the permissions of a node and of all below it; ACL is SCHEME:ID:PERMISSIONS, or several, separated by commas.",
+    "The identity of this configuration must keep all permissions; auth::cdrwa stands for it.",
     "",
     "Exit codes:",
     "   0  done",
@@ -21,7 +22,10 @@ export const ZNODE: Declaration = {
   options: COMMON,
   examples: [
     ["znode create /", "Create the path at the end of the quorum"],
-    ["znode set-acl /flink/web sasl:masterd:cdrwa", "Give the nodes of a cluster to another user"],
+    [
+      "znode set-acl /flink/web auth::cdrwa,sasl:ann:cdrwa",
+      "Share the nodes of a cluster with another user",
+    ],
   ],
   permissions: ZOOKEEPER_ACCESS,
   load: async () => (await import("./znode.ts")).znode,

@@ -10,10 +10,9 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor, requireZooKeeper } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { interruptible } from "../../interruption.ts";
+import { parseAcls, rejectLockout } from "./acls.ts";
 
 const TIMEOUT_MS = 300_000;
-/** In the order of their bits. */
-const PERMISSIONS = [..."rwcda"];
 
 export async function znode(context: CommandContext): Promise<number> {
   const [verb = "", given = "", aclText] = context.options.operands;
@@ -23,26 +22,34 @@ export async function znode(context: CommandContext): Promise<number> {
   ) {
     throw new UsageError("write create /PATH, delete /PATH, or set-acl /PATH ACL");
   }
-  const { zookeeper } = requireZooKeeper(await loadFor(context), "there are no nodes");
-  const acl = aclText?.split(",").map(parseAcl) ?? nodeAcl(zookeeper);
+  const { zookeeper, confDir } = requireZooKeeper(await loadFor(context), "there are no nodes");
+  const acl = aclText === undefined ? nodeAcl(zookeeper) : parseAcls(aclText);
   // A session with a chroot cannot create that path.
   const quorum = zookeeper.servers.map(formatHostPort).join(",");
-  const path = ((parseConnectString(zookeeper.quorum).chroot ?? "") + given).replace(
-    /(?<=.)\/$/,
-    "",
-  );
+  const { chroot = "" } = parseConnectString(zookeeper.quorum);
+  const path = (chroot + given).replace(/(?<=.)\/$/, "");
   return await interruptible(context, async (signal) => {
     await using zk = await openZooKeeper({ ...zookeeper, quorum }, { signal });
     await abandonAfter(async (signal) => {
       if (verb === "create") await zk.createPath(path, { acl, signal });
       else if (verb === "delete") await deletePersistent(zk, path, signal);
-      else await setAclBelow(zk, path, { acl, signal });
+      else {
+        if (overlaps(path, chroot + zookeeper.root)) {
+          await rejectLockout(zk, acl, { path, confDir, signal });
+        }
+        await setAclBelow(zk, path, { acl, signal });
+      }
     }, { act: "The change", timeoutMs: TIMEOUT_MS, signal }).catch((cause) => {
       signal.throwIfAborted();
       throw new OperationError(cause.message, { cause });
     });
     return EXIT_OK;
   });
+}
+
+function overlaps(...paths: [string, string]): boolean {
+  const [one, other] = paths.map((path) => path.replace(/\/?$/, "/"));
+  return one!.startsWith(other!) || other!.startsWith(one!);
 }
 
 /** Without its ephemeral node, a leader would keep running while the next candidate takes over. */
@@ -66,16 +73,4 @@ async function setAclBelow(
     await orGone(setAclBelow(zk, joinPath(path, name), options));
   }
   await zk.setAcl(path, acl, { signal });
-}
-
-function parseAcl(text: string): Acl {
-  const [, scheme, id, letters] = /^(\w+):(.*):([rwcda]+)$/.exec(text) ?? [];
-  if (letters === undefined) {
-    throw new UsageError(`${text} is not an ACL such as sasl:masterd:cdrwa`);
-  }
-  const permissions = PERMISSIONS.reduce(
-    (sum, letter, bit) => letters.includes(letter) ? sum + 2 ** bit : sum,
-    0,
-  );
-  return { permissions, id: { scheme: scheme!, id: id! } };
 }

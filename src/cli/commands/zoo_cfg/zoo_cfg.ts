@@ -109,6 +109,7 @@ async function serverOf(
   return await chooseServer(parseServerChoice(wanted), {
     dataKind: await kindOfData(zooCfg, { ...findDirectories(context), peerId }),
     serverCount: zooCfg.servers.length,
+    isSecure: zooCfg.isSecure,
     zookeeperHome: context.environment.ZOOKEEPER_HOME,
   });
 }

@@ -1,0 +1,138 @@
+/** `init --secure` and `secure` on one host, under the scripts. tests/packages has several hosts and the units. */
+import assert from "node:assert/strict";
+import { X509Certificate } from "node:crypto";
+import { existsSync } from "node:fs";
+import { appendFile, rename } from "node:fs/promises";
+import { sourceScript } from "../support/hosts/installation.ts";
+import { run } from "../support/login_shell.ts";
+import { freePort } from "../support/ports.ts";
+import { requirePrograms } from "../support/programs.ts";
+import { Installation } from "./installation.ts";
+
+requirePrograms(["java"]);
+
+const KEY = "conf/zookeeper.pem";
+
+async function unpacked(): Promise<Installation> {
+  const home = await Installation.create();
+  await rename(home.path("conf"), home.path("conf.example"));
+  await Deno.writeTextFile(home.path("masterd"), sourceScript());
+  return home;
+}
+
+/** Returns both streams, which never contain a key. */
+async function masterd(home: Installation, args: string, expected = 0): Promise<string> {
+  const { code, lines, errors } = await run(home.path("masterd"), args.split(" "), {
+    directory: home.home,
+    environment: { MASTERD_HOME: home.home, MASTERD_START_TIMEOUT: "110" },
+  });
+  const text = `${lines.join("\n")}\n${errors}`;
+  assert.equal(code, expected, `${args}: ${text}`);
+  assert.doesNotMatch(text, /PRIVATE KEY/);
+  return text;
+}
+
+const read = (home: Installation, name: string): string => Deno.readTextFileSync(home.path(name));
+const modeOf = (home: Installation, name: string): number =>
+  Deno.statSync(home.path(name)).mode! & 0o777;
+const initLocal = (port: number): string =>
+  `init localhost:${freePort()} --skip-checks --no-workers --failover-time 30s --zookeeper-port ${port} --storage-dir zookeeper:`;
+
+Deno.test("init warns of an open ZooKeeper, and keeps the key of a secure one", async () => {
+  await using home = await unpacked();
+  const init = "init --skip-checks dark1 dark2 dark3";
+  assert.match(await masterd(home, init), /warning: everybody .* --secure/);
+  await masterd(home, `${init} --secure --dry-run`);
+  assert.ok(!existsSync(home.path(KEY)));
+  assert.doesNotMatch(await masterd(home, `${init} --secure`), /everybody/);
+  const key = read(home, KEY);
+  assert.equal(modeOf(home, KEY), 0o600);
+  const { validFrom, validTo } = new X509Certificate(key.slice(key.indexOf("-----BEGIN CERT")));
+  assert.match(`${validFrom} ${validTo}`, /1970.*9999/);
+  await masterd(home, `${init} dark4`);
+  assert.equal(read(home, KEY), key);
+  assert.doesNotMatch(read(home, "conf/zoo.cfg"), /^clientPort/m);
+  await Deno.remove(home.path(KEY));
+  assert.match(await masterd(home, init, 1), /Copy it from another host/);
+});
+
+Deno.test("secure keeps edits, which init then accepts, and changes nothing after an error", async () => {
+  await using home = await unpacked();
+  const init = initLocal(freePort());
+  await masterd(home, init);
+  const zooCfg = `${read(home, "conf/zoo.cfg")}snapCount=5000`;
+  await home.configure({ "zoo.cfg": `${zooCfg}\nportUnification=true` });
+  assert.match(await masterd(home, "secure", 78), /portUnification: cannot be combined/);
+  assert.ok(!existsSync(home.path(KEY)));
+  await home.configure({ "zoo.cfg": zooCfg });
+  await masterd(home, "secure");
+  assert.doesNotMatch(await masterd(home, "secure"), /Wrote/);
+  assert.match(await masterd(home, init), /is up to date/);
+  assert.match(read(home, "conf/zoo.cfg"), /^snapCount=5000\nmasterd.secure=true$/m);
+});
+
+Deno.test("a secure server serves only the services with its current key", async () => {
+  await using first = await unpacked();
+  await using second = await unpacked();
+  const port = freePort();
+  await masterd(
+    first,
+    `${initLocal(port)} --secure -D high-availability.zookeeper.client.acl=creator`,
+  );
+  await masterd(first, "start-cluster --wait=100");
+  await masterd(first, "state put entry conf/masters");
+  await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:r,x509:CN=masterd:cdrwa");
+  assert.match(
+    await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:cdrwa", 1),
+    /lock masterd out/,
+  );
+
+  const init = `init localhost:${freePort()} --no-workers --zookeeper localhost:${port} -z /two`;
+  assert.match(await masterd(second, init, 1), /require a key: add --key-from/);
+  assert.match(await masterd(second, `${init} --secure`, 64), /add --key-from/);
+  await masterd(second, `${init} --key-from ${first.home}`);
+  await masterd(second, "start-cluster --wait=100");
+  await masterd(first, "stop-cluster");
+  assert.match(await masterd(first, "secure --replace-key", 1), /Another service/);
+  await masterd(second, "stop-cluster");
+
+  await Deno.remove(first.path(KEY));
+  for (const command of ["status", "doctor", "quorum-status"]) {
+    assert.match(
+      await masterd(first, command, 77),
+      /needs the key.*status page http:\/\/localhost/,
+    );
+  }
+  assert.match(await masterd(first, "stop-cluster"), /keeps running for possible other clients/);
+  await masterd(first, "stop-zookeeper-quorum");
+  await masterd(first, "secure --replace-key");
+  await masterd(first, "start-zookeeper-quorum");
+  assert.match(await masterd(first, "state get entry"), /One master per line/);
+  assert.match(await masterd(second, "state ls", 69), /it has another key than/);
+});
+
+Deno.test("the data of a server is private, and that of an embedded one moves as the manual says", async () => {
+  await using home = await unpacked();
+  await masterd(home, initLocal(freePort()));
+  const settings = read(home, "conf/flink-conf.yaml");
+  await appendFile(home.path("conf/flink-conf.yaml"), "masterd.zookeeper.server: embedded\n");
+  await masterd(home, "start-cluster --wait=100");
+  await masterd(home, "state put entry conf/masters");
+  const data = "state/zookeeper-0";
+  assert.equal(modeOf(home, data), 0o700);
+  for (const name of [data, `${data}/masterd-zookeeper`]) await Deno.chmod(home.path(name), 0o755);
+  assert.ok((await masterd(home, "doctor")).includes(`run: chmod 700 ${home.path(data)}\n`));
+
+  await home.configure({ "flink-conf.yaml": settings });
+  assert.match(await masterd(home, "secure", 1), /masterd stop-cluster/);
+  await masterd(home, "stop-cluster");
+  assert.match(await masterd(home, "secure", 1), /data of the embedded server/);
+  const page = await Deno.readTextFile(new URL("../../docs/secure-zookeeper.md", import.meta.url));
+  for (const line of /```sh\n([^`]*state export[^`]*)\n```/.exec(page)![1]!.split("\n")) {
+    const [program, ...args] = line.split(" ");
+    if (program === "mv") await rename(home.path(args[0]!), home.path(args[1]!));
+    else await masterd(home, args.join(" "));
+  }
+  assert.match(await masterd(home, "state get entry"), /One master per line/);
+  assert.equal(modeOf(home, data), 0o700);
+});
