@@ -90,10 +90,11 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
   snapshot: Snapshot,
   rules: readonly Rule<Snapshot>[] = RULES,
 ): Diagnosis {
-  const judged = withoutMaintenance(snapshot);
+  const inService = withoutMaintenance(snapshot);
   const found = rules.flatMap((rule) => {
+    const judged = rule.includesMaintenance ? snapshot : inService;
     const finding = rule.check(judged);
-    return finding === undefined ? [] : [{ rule, finding, cause: rule.causeIn(judged) }];
+    return finding === undefined ? [] : [{ rule, finding, judged, cause: rule.causeIn(judged) }];
   }).sort((a, b) => ORDER.indexOf(a.finding.severity) - ORDER.indexOf(b.finding.severity));
   const explained = new Set(found.flatMap(({ rule }) => rule.explains));
   const problems = found.filter(({ finding }) => finding.severity !== "ok")
@@ -110,7 +111,7 @@ export function applyRules<Snapshot extends ClusterSnapshot>(
     findings: findingsOf(causes.length > 0 ? causes : found),
     problems: findingsOf([...new Set([...causes, ...problems])]),
     obstacles: findingsOf(
-      causes.filter(({ rule }) => !rule.isTolerated && !rule.isToleratedIn?.(judged)),
+      causes.filter(({ rule, judged }) => !rule.isTolerated && !rule.isToleratedIn?.(judged)),
     ),
     mayBeTransient: causes.some(({ rule }) => rule.isTransient),
   };

@@ -31,6 +31,8 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
   isToleratedIn?: (snapshot: Snapshot) => boolean;
   /** Its sentence quotes a remedy, which must not be cut off. */
   isLong?: boolean;
+  /** It also gets the masters that are in maintenance, which excuses their absence, but not a second copy. */
+  includesMaintenance?: boolean;
   /** It also occurs briefly during a failover, so the facts are collected once more. */
   isTransient?: boolean;
   /** Returns the data for the sentence; undefined if the problem does not exist. */
@@ -43,8 +45,11 @@ export interface RuleSpec<Case, Snapshot = ClusterSnapshot> {
   causedBy?: (found: Case, snapshot: Snapshot) => string | undefined;
 }
 
-export interface Rule<Snapshot = ClusterSnapshot>
-  extends Pick<RuleSpec<unknown>, "name" | "kind" | "severity" | "isTolerated" | "isTransient"> {
+export interface Rule<Snapshot = ClusterSnapshot> extends
+  Pick<
+    RuleSpec<unknown>,
+    "name" | "kind" | "severity" | "isTolerated" | "isTransient" | "includesMaintenance"
+  > {
   readonly explains: readonly string[];
   isToleratedIn?(snapshot: Snapshot): boolean;
   check(snapshot: Snapshot): Finding | undefined;

@@ -9,6 +9,7 @@ export const PROTECTION_RULES: readonly Rule[] = [
   rule({
     name: "command-not-stopped",
     severity: "critical",
+    includesMaintenance: true,
     isLong: true,
     when: (snapshot) => {
       const [active, blocked] = [some(reasons(snapshot, "unfinished")), blockedMove(snapshot)];
@@ -38,6 +39,7 @@ export const PROTECTION_RULES: readonly Rule[] = [
   rule({
     name: "unit-on-standby",
     severity: "critical",
+    includesMaintenance: true,
     when: (snapshot) => some(strayUnits(snapshot)),
     // 0.4.0 left dependent units running, and its upgrade must continue.
     isToleratedIn: (snapshot) => strayUnits(snapshot).every(({ isListed }) => !isListed),

@@ -70,7 +70,7 @@ export async function runAfterStop(
     }, options);
     // The hook may have ended a container that kept a mount busy.
     if (remains && monotonicNow() < deadline) remains = await endUnits(false);
-    if (failed?.hasSurvivor || !remains) remains = failed;
+    if (failed?.hasSurvivor || !remains) return failed;
   }
   if (remains) options.logger.error("the cleanup of the units failed", { reason: remains.reason });
   return remains;

@@ -137,3 +137,11 @@ Deno.test("diagnose() starts with the cause if no master can lead", () => {
     /although 2 masters/,
   );
 });
+
+Deno.test("diagnose() reports a possible second copy on a host in maintenance", () => {
+  const inMaintenance = { election: election({ maintenance: [{ name: "b", ...PAUSE }] }) };
+  const unfinished = withStandby({ command: { kind: "idle", unfinished: "busy" } });
+  assert.equal(found({ ...unfinished, ...inMaintenance }).names[0], "command-not-stopped");
+  const stray = withStandby({ units: [{ name: "srv.mount", state: "stray" }] });
+  assert.equal(found({ ...stray, ...inMaintenance }).names[0], "unit-on-standby");
+});
