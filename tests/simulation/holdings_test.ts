@@ -91,6 +91,14 @@ for (const name of ["partition", "daemonCrash", "daemonStop", "forcedSwitchover"
   }
 }
 
+test("units", "force leaves time for the flush when no guard is left", async (a, b, world) => {
+  Object.assign(machineOf(a).fileSystem(), { user: "shell", flushMs: 1500 });
+  a.actor.after(0, () => a.restarts.switch.set("stopped"));
+  await world.run(20_000);
+  ENDINGS.partition(a, 15_000);
+  await expectService(b);
+});
+
 test("units", "a new leader waits for a master that has the disk", async (a, b, world) => {
   OBSTACLES.namespace(machineOf(a));
   ENDINGS.daemonCrash(a);

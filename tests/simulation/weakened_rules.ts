@@ -243,6 +243,11 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["mustLeave(this.#holdings)", "false"],
     scenario: "force frees the disk",
   },
+  "force waits for the loss of the lease": {
+    file: "../supervisor/holdings.ts",
+    replace: ["term.isExpiring === true", "false"],
+    scenario: "force leaves time for the flush",
+  },
   "a new leader ignores the disks of others": {
     file: "../supervisor/units/disk_holders.ts",
     replace: ["this.awaited.length === 0", "true"],
