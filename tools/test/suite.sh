@@ -15,7 +15,7 @@ cd -- "${tools}/.."
 source "${tools}/test/stages.sh"
 readonly quick="${PWD}/.cache/quick-starts"
 
-readonly simulations=(tests/simulation/{scenarios,holdings,units/{cleanup,group,members}}_test.ts)
+readonly simulations=(tests/simulation/{scenarios,units/{cleanup,group,members}}_test.ts)
 # These use the embedded server in both tiers, so the second tier does not repeat them.
 readonly first_tier_only=("${simulations[@]}"
   tests/integration/daemon/{files,failsafe,state_recovery}_test.ts)
