@@ -172,17 +172,22 @@ async function detach(
  * That fails without harm unless the directory is empty.
  */
 async function renewMountPoint(path: string): Promise<void> {
-  const old = `/proc/1/root${path}`;
-  const fresh = `${old}.masterd-${Deno.pid}`;
+  // Only the mounts of its own namespace protect a directory, and Deno allows no path through /proc.
+  if (!sharesNamespace(1)) return;
+  const fresh = `${path}.masterd-${Deno.pid}`;
   try {
-    const { uid, gid, mode } = await Deno.lstat(old);
+    const { uid, gid, mode } = await Deno.lstat(path);
     await Deno.mkdir(fresh);
     await Deno.chown(fresh, uid, gid);
     await Deno.chmod(fresh, mode! & 0o7777);
-    await Deno.rename(fresh, old);
+    await Deno.rename(fresh, path);
   } catch {
     await Deno.remove(fresh).catch(() => {});
   }
+}
+
+function sharesNamespace(pid: number): boolean {
+  return readKernelLink(`/proc/${pid}/ns/mnt`) === readKernelLink("/proc/self/ns/mnt");
 }
 
 function unmount(
@@ -200,12 +205,11 @@ async function runInNamespace(
   [program, ...args]: readonly [string, ...string[]],
   { pid = 1, signal }: { pid?: number; signal: AbortSignal },
 ): Promise<boolean> {
-  const isOwn = readKernelLink(`/proc/${pid}/ns/mnt`) === readKernelLink("/proc/self/ns/mnt");
   const options = [
     "--no-canonicalize",
     "--internal-only",
     "--no-mtab",
-    ...isOwn ? [] : [`--namespace=${pid}`],
+    ...sharesNamespace(pid) ? [] : [`--namespace=${pid}`],
   ];
   const shell = [
     "sh",
