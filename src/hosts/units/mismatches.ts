@@ -5,6 +5,7 @@
  */
 import { listed } from "../../base/text/phrases.ts";
 import { type ComparedNeeds, LOW_PORT_CAPABILITY } from "./needs.ts";
+import { parseTimeSpan } from "../../supervisor/units/systemctl.ts";
 import type { Unit } from "./unit.ts";
 
 /** The settings with which systemd would start a unit. */
@@ -18,13 +19,6 @@ export interface UnitSettings {
 
 /** A watchdog may have this part of the ideal time, so that a template with a round number fits. */
 const SHORTEST_WATCHDOG = 0.8;
-const UNIT_MS: readonly (readonly [suffix: RegExp, ms: number])[] = [
-  [/^us/, 0.001],
-  [/^ms/, 1],
-  [/^m/, 60_000],
-  [/^h/, 3_600_000],
-  [/^d/, 86_400_000],
-];
 
 export async function readUnitSettings(
   { name, systemd }: Pick<Unit, "name" | "systemd">,
@@ -51,7 +45,7 @@ export function findMismatches(
   const watchdog = [...unit.files.matchAll(/^\s*WatchdogSec\s*=(.*)/gm)].at(-1)?.[1] ?? "";
   return [
     capabilityMismatch(needs, unit),
-    watchdogMismatch(needs, parseTimeSpan(watchdog)),
+    watchdogMismatch(needs, parseTimeSpan(watchdog, 0)),
     deviceMismatch(needs, unit, { mayWriteDevice }),
   ].filter((mismatch) => mismatch !== undefined);
 }
@@ -105,12 +99,4 @@ function deviceMismatch(
 
 function runsAsRoot(unit: UnitSettings): boolean {
   return !unit.isUserUnit && ["", "root", "0"].includes(propertyOf(unit, "User"));
-}
-
-/** Parses a time of systemd, such as `2` or `1min 30s`, into milliseconds. `infinity` gives 0. */
-function parseTimeSpan(text: string): number {
-  const parts = [...text.matchAll(/([\d.]+)\s*([a-z]*)/g)].map(([, number, unit]) =>
-    Number(number) * (UNIT_MS.find(([suffix]) => suffix.test(unit!))?.[1] ?? 1000)
-  );
-  return Math.round(parts.reduce((sum, ms) => sum + ms, 0));
 }

@@ -13,18 +13,17 @@ export const STOP = ["systemctl", "stop", "--job-mode=ignore-dependencies"] as c
 export const STATE = "ActiveState,SubState,Job,Result,MainPID,InvocationID," +
   "InactiveExitTimestampMonotonic,ActiveEnterTimestampMonotonic";
 
-const DAY_MS = 86_400_000;
-const SPANS_MS: Readonly<Record<string, number>> = {
+/** By the start of their suffix. All others are seconds. */
+const SPANS_MS = Object.entries({
   us: 0.001,
   ms: 1,
-  s: 1000,
-  min: 60_000,
+  mo: 2_629_800_000,
+  m: 60_000,
   h: 3_600_000,
-  d: DAY_MS,
-  w: 7 * DAY_MS,
-  month: 30.4375 * DAY_MS,
-  y: 365.25 * DAY_MS,
-};
+  d: 86_400_000,
+  w: 604_800_000,
+  y: 31_557_600_000,
+});
 
 /** The properties of each unit, in the order of the units. */
 export async function showUnits(
@@ -47,11 +46,12 @@ export function parseUnitProperties(text: string): UnitProperties[] {
   });
 }
 
-/** The milliseconds of a limit such as `1min 30s`; Infinity if there is none. */
-export function parseTimeSpan(text = ""): number {
-  const parts = [...text.matchAll(/([\d.]+)([a-z]+)/g)];
-  return parts.reduce((sum, [, count, name]) => sum + Number(count) * SPANS_MS[name!]!, 0) ||
-    Infinity;
+/** The milliseconds of a limit such as `2` or `1min 30s`. Both `0` and `infinity` give `withoutLimit`. */
+export function parseTimeSpan(text = "", withoutLimit = Infinity): number {
+  const parts = [...text.matchAll(/([\d.]+)\s*([a-z]*)/g)].map(([, count, suffix]) =>
+    Number(count) * (SPANS_MS.find(([start]) => suffix!.startsWith(start))?.[1] ?? 1000)
+  );
+  return Math.round(parts.reduce((sum, ms) => sum + ms, 0)) || withoutLimit;
 }
 
 /** The units in these properties. systemctl quotes names that have a backslash. */
