@@ -65,6 +65,10 @@ export async function checkSwitchover(
       return { kind: "refused", refusal: { kind: "no-leader" } };
     }
     if (problem !== undefined) return { kind: "refused", refusal: { kind: "files", problem } };
+    const [disk] = status?.heldDisks ?? [];
+    if (disk) {
+      return unable(participant, `it has already mounted ${disk.device}; unmount that there`);
+    }
     const neededRank = lowestRank({ leader, target: status }, { to, cause });
     if (status?.cannotLead) {
       const isImpaired = isOnlyImpaired(status);

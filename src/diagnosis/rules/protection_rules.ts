@@ -47,8 +47,14 @@ export const PROTECTION_RULES: readonly Rule[] = [
       `A unit that only the leader may run is active without masterd: ${
         listed(units.map(({ name, host }) => `${name} on ${host}`))
       }`,
-    advice: () =>
-      "Stop it on that host now, with systemctl stop. Two hosts may be using the same data",
+    advice: (units) => {
+      // The disk can be mounted at another path than that of its unit.
+      const device = units.find(({ device }) => device)?.device;
+      const unmount = device
+        ? `, and run \`umount --all-targets ${device}\` if the disk is still mounted`
+        : "";
+      return `Stop it on that host now, with systemctl stop${unmount}. Two hosts may be using the same data`;
+    },
   }),
   rule({
     name: "resources-kept",
@@ -109,12 +115,15 @@ function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untr
 
 function strayUnits(
   snapshot: ClusterSnapshot,
-): { name: string; host: string; isListed: boolean }[] {
-  return answering(snapshot).flatMap(({ host, status: { units = [], unitProblems = [] } }) => [
+): { name: string; host: string; isListed: boolean; device?: string }[] {
+  return answering(snapshot).flatMap((
+    { host, status: { units = [], unitProblems = [], heldDisks } },
+  ) => [
     ...units.filter(({ state }) => state === "stray").map(({ name }) => ({
       name,
       host,
       isListed: true,
+      device: heldDisks?.find(({ unit }) => unit === name)?.device,
     })),
     ...unitProblems.filter(({ kind }) => kind === "stray").map(({ unit }) => ({
       name: unit,

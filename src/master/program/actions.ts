@@ -52,6 +52,15 @@ const restart: Action = async (command, { signal }) => {
   if (command.switch.isStopped || !command.isLeading) {
     return { outcome: "refused", message: "is not running the program; see `masterd status`" };
   }
+  const holder = command.program.report.heldDisks && await command.diskHolders?.findHolder(signal);
+  if (holder) {
+    return {
+      outcome: "refused",
+      message:
+        `${holder} has the disk, too, so the units would not start again; see \`masterd doctor\``,
+    };
+  }
+  signal.throwIfAborted();
   const before = command.state.value;
   command.switch.restart();
   return await untilStarted(command, { before, signal });

@@ -37,6 +37,12 @@ export class DiskHolders {
     );
   }
 
+  /** Another master that has a disk now. */
+  async findHolder(signal: AbortSignal): Promise<string | undefined> {
+    await this.#askAll(signal);
+    return this.#answers.keys().next().value;
+  }
+
   /** Ends the current wait, at the operator's risk. */
   override(): void {
     if (this.#wait && this.awaited.length > 0) this.#wait.isOverridden = true;

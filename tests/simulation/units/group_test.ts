@@ -224,3 +224,13 @@ test("only an operator starts the units while another master has the disk", SHOP
   await pass(1000);
   assert.deepEqual([host.isReady, host.report.awaitedDisks], [true, undefined]);
 });
+
+test("no unit starts on a disk that was mounted before the term", SHOP, async (host) => {
+  host.fileSystem().paths.add("/mnt");
+  await host.elect();
+  assert.equal(await host.eventsAfter(MINUTE), "");
+  assert.match(JSON.stringify(host.command.status), /umount --all-targets/);
+  host.fileSystem().paths.clear();
+  await pass(MINUTE);
+  assert.ok(host.isReady);
+});

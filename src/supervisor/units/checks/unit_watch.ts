@@ -104,7 +104,7 @@ export class UnitWatch {
       timeoutMs: PATIENCE_MS,
       signal,
     }).then(
-      (reason) => reason && `${reason}; run masterd install-units`,
+      (reason) => reason ? `${reason}; run masterd install-units` : this.#strayDisk(),
       (error) => `cannot read the units: ${describeError(lastError ?? error)}`,
     );
     signal.throwIfAborted();
@@ -139,6 +139,13 @@ export class UnitWatch {
         timeoutMs: PATIENCE_MS,
       });
     }
+  }
+
+  /** A mount from before this term has cached what another leader has changed since, and would write that back. */
+  #strayDisk(): string | undefined {
+    const [disk] = holdsNothing(this.#options.holdings()) ? this.#host.heldDisks : [];
+    return disk &&
+      `the disk of ${disk.unit} was mounted without masterd; run umount --all-targets ${disk.device} on that host`;
   }
 
   /** Returns why this master must not start the units. */
