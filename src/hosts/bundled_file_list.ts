@@ -98,6 +98,10 @@ import EXAMPLES_FLOATING_IP_README_MD from "../../examples/floating-ip/README.md
 import EXAMPLES_HAPROXY_README_MD from "../../examples/haproxy/README.md" with { type: "text" };
 import EXAMPLES_HAPROXY_PROXY_CFG from "../../examples/haproxy/proxy.cfg" with { type: "text" };
 import EXAMPLES_HAPROXY_SETTINGS_YAML from "../../examples/haproxy/settings.yaml" with { type: "text" };
+import EXAMPLES_NFS_README_MD from "../../examples/nfs/README.md" with { type: "text" };
+import EXAMPLES_NFS_FAILOVER_CONF from "../../examples/nfs/failover.conf" with { type: "text" };
+import EXAMPLES_NFS_NFS_VOLUME_SERVICE from "../../examples/nfs/nfs-volume.service" with { type: "text" };
+import EXAMPLES_NFS_ONE_NAME_CONF from "../../examples/nfs/one-name.conf" with { type: "text" };
 import EXAMPLES_NGINX_README_MD from "../../examples/nginx/README.md" with { type: "text" };
 import EXAMPLES_NGINX_NGINX_CONF from "../../examples/nginx/nginx.conf" with { type: "text" };
 import EXAMPLES_NGINX_SETTINGS_YAML from "../../examples/nginx/settings.yaml" with { type: "text" };
@@ -226,6 +230,10 @@ export const BUNDLED_FILES: BundledFiles = {
   "examples/haproxy/README.md": EXAMPLES_HAPROXY_README_MD,
   "examples/haproxy/proxy.cfg": EXAMPLES_HAPROXY_PROXY_CFG,
   "examples/haproxy/settings.yaml": EXAMPLES_HAPROXY_SETTINGS_YAML,
+  "examples/nfs/README.md": EXAMPLES_NFS_README_MD,
+  "examples/nfs/failover.conf": EXAMPLES_NFS_FAILOVER_CONF,
+  "examples/nfs/nfs-volume.service": EXAMPLES_NFS_NFS_VOLUME_SERVICE,
+  "examples/nfs/one-name.conf": EXAMPLES_NFS_ONE_NAME_CONF,
   "examples/nginx/README.md": EXAMPLES_NGINX_README_MD,
   "examples/nginx/nginx.conf": EXAMPLES_NGINX_NGINX_CONF,
   "examples/nginx/settings.yaml": EXAMPLES_NGINX_SETTINGS_YAML,
