@@ -5,7 +5,7 @@ endif
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages notices newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -65,6 +65,9 @@ test-packages: ## Installs, upgrades and removes the packages in Debian 12 with 
 	@tests/packages/disks.sh
 	@tests/packages/run.sh
 	@tests/packages/cluster.sh
+
+test-vm: build ## Tests watchdogs, bonds, NFS and containers in virtual machines; needs root
+	@tests/vm/run.sh
 
 notices: ## Generates third_party after a change of Deno or a dependency; needs cargo and Maven
 	@tools/deno.sh run --allow-all tools/build/notices.ts $$(tools/runtime.sh --version) 2.6.10

@@ -6,14 +6,6 @@ main() {
   if [[ "${1:-}" == simulation ]]; then
     exec "${tools}/deno.sh" run --no-check --allow-all "${tools}/../tests/simulation/run.ts" "${@:2}"
   fi
-  if [[ "${1:-}" == watchdog || "${1:-}" == bond ]]; then
-    ((EUID == 0)) || { echo "tools/faults.sh $1 needs root" >&2 && exit 1; }
-    "${tools}/apt.sh" curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
-      mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
-    (cd -- "${tools}/.." && tests/watchdog/image.sh)
-    [[ "$1" != bond ]] || exec unshare --net "${tools}/../tests/watchdog/bond.sh"
-    exec unshare --net "${tools}/../tests/watchdog/run.sh" "${@:2}"
-  fi
   "${tools}/apt.sh" perl=perl-base setpriv=util-linux
   "${tools}/zookeeper.sh" ensure
   if [[ "${1:-}" == service || "${1:-}" == hosts ]]; then

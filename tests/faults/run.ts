@@ -12,7 +12,6 @@ import type { ScenarioContext } from "./scenario.ts";
 
 const USAGE = `Usage: tools/faults.sh [GROUP...] [OPTIONS]
        tools/faults.sh hosts|service --help
-       tools/faults.sh watchdog|bond
 
 Groups of tests, by default all: ${Object.keys(TEST_GROUPS).join(", ")}
 

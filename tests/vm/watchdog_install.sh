@@ -3,10 +3,10 @@
 set -euo pipefail
 
 cd /opt/masterd
-./masterd init --configDir /tmp/init/conf guest:8081 --command 'sleep 1' --watchdog 2>&1 | grep 'was not opened'
+./masterd init --configDir /tmp/init/conf host1:8081 --command 'sleep 1' --watchdog 2>&1 | grep 'was not opened'
 cat >>conf/flink-conf.yaml <<'END'
 masterd.jobmanager.command: sleep infinity
-masterd.jobmanager.after-stop: test ! -e state/broken
+masterd.jobmanager.after-stop: test ! -e /run/fail-after-stop
 masterd.jobmanager.after-stop-timeout: 8 s
 masterd.jobmanager.watchdog: /dev/watchdog
 masterd.jobmanager.watchdog-timeout: 28 s

@@ -1,16 +1,12 @@
 #!/usr/bin/env bash
-# Virtual IP addresses on a VLAN of a bond whose active link fails: `tools/faults.sh bond`. Not every kernel has these
+# Virtual IP addresses on a VLAN of a bond whose active link fails: a part of run.sh. Not every kernel has these
 # drivers, so the master runs in the guest, and so does the client, in a namespace with its own network card.
 set -euo pipefail
 
-cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
-# shellcheck source=tests/support/probes.sh
-source tests/support/probes.sh
-# shellcheck source=tests/watchdog/guest.sh
-source tests/watchdog/guest.sh
+# shellcheck source=tests/vm/guests.sh
+source tests/vm/guests.sh
 # Ten pings per second. The regular announcement alone would let up to 50 get lost.
 readonly ADDRESSES=(10.79.0.9 fd79::9) PINGS=100 MAX_LOST=20
-zookeeper=
 
 boot_with_bond() {
   # The clock of the guest counts instructions. Otherwise a busy machine makes its guard look frozen.
@@ -18,12 +14,12 @@ boot_with_bond() {
   mkfifo "${work}"/monitor.{in,out}
   ip link add trunk up type bridge mcast_snooping 0
   for n in 1 2 3; do
-    ip tuntap add "port${n}" mode tap
-    ip link set "port${n}" master trunk up
-    options+=(-netdev "tap,id=eth${n},ifname=port${n},script=no,downscript=no" -device "virtio-net-pci,netdev=eth${n},romfile=")
+    ip tuntap add "trunk${n}" mode tap
+    ip link set "trunk${n}" master trunk up
+    options+=(-netdev "tap,id=eth${n},ifname=trunk${n},script=no,downscript=no" -device "virtio-net-pci,netdev=eth${n},romfile=")
   done
-  boot "${options[@]}"
-  in_guest sh -e <<'END'
+  boot 1 "${options[@]}"
+  on 1 sh -e <<'END'
 ip link add uplink up type bond mode active-backup miimon 100
 ip link set eth1 master uplink
 ip link set eth2 master uplink
@@ -41,33 +37,29 @@ END
 start_masterd() {
   local home="${work}/masterd"
   mkdir -p "${home}/conf"
-  cp "${MASTERD_BIN:-dist/masterd}" "${home}/masterd"
+  cp "${BINARY}" "${home}/masterd"
   touch "${home}/conf/workers"
-  echo "${GUEST}:8081" >"${home}/conf/masters"
-  printf '%s\n' tickTime=2000 maxSessionTimeout=600000 clientPort=2181 "server.0=${HERE}:2888:3888" >"${home}/conf/zoo.cfg"
+  echo "host1:8081" >"${home}/conf/masters"
   cat >"${home}/conf/flink-conf.yaml" <<END
 high-availability: zookeeper
 high-availability.zookeeper.quorum: ${HERE}:2181
 high-availability.zookeeper.client.session-timeout: 10 min
 high-availability.storageDir: "zookeeper:"
-masterd.zookeeper.server: embedded
 masterd.jobmanager.virtual-ip: ${ADDRESSES[0]}/24, ${ADDRESSES[1]}/64
 END
-  tar -C "${work}" -c masterd | in_guest tar -C /opt -x --touch
-  MASTERD_HOME="${home}" MASTERD_CONF_DIR="${home}/conf" "${home}/masterd" zookeeper &>"${work}/zookeeper.log" &
-  zookeeper=$!
-  in_guest 'cd /opt/masterd; setsid -f ./masterd jobmanager --webui-port 8081 &>/var/log/master.log
+  tar -C "${work}" -c masterd | on 1 tar -C /opt -x --touch
+  on 1 'cd /opt/masterd; setsid -f ./masterd jobmanager --webui-port 8081 &>/var/log/master.log
     until grep -q "leader address published" /var/log/master.log; do sleep 2; pgrep masterd >/dev/null || exit; done'
 }
 
-active_link() { in_guest cat /sys/class/net/uplink/bonding/active_slave; }
+active_link() { on 1 cat /sys/class/net/uplink/bonding/active_slave; }
 
 fail_active_link() { # DESCRIPTION
   local address link lost clients=()
   link="$(active_link)"
   for address in "${ADDRESSES[@]}"; do
     rm -f "${work}/${address}.log"
-    in_guest ip netns exec client busybox ping -i 0.1 -c "${PINGS}" "${address}" >"${work}/${address}.log" &
+    on 1 ip netns exec client busybox ping -i 0.1 -c "${PINGS}" "${address}" >"${work}/${address}.log" &
     clients+=($!)
   done
   for address in "${ADDRESSES[@]}"; do wait_for 120 grep -qs 'bytes from' "${work}/${address}.log"; done
@@ -84,23 +76,14 @@ fail_active_link() { # DESCRIPTION
   echo "set_link ${link} on" >"${work}/monitor.in"
 }
 
-finish() {
-  (($? == 0)) || { echo FAILED && tail "${work}"/{console,*.log} && in_guest tail -n 60 /var/log/master.log; } || true
-  power_off
-  [[ -z "${zookeeper}" ]] || kill "${zookeeper}"
-  wait
-  rm -rf -- "${work}"
-}
-
 main() {
-  trap finish EXIT
-  create_guest
+  start_zookeeper 2
   boot_with_bond
   start_masterd
   fail_active_link "default bond"
-  in_guest ip link set uplink type bond num_grat_arp 0
+  on 1 ip link set uplink type bond num_grat_arp 0
   for _ in 1 2; do fail_active_link "bond that announces nothing itself"; done
-  in_guest '! grep -E "leadership (lost|released)|cannot hold" /var/log/master.log'
+  on 1 '! grep -E "leadership (lost|released)|cannot hold" /var/log/master.log'
   echo "ok: the addresses stay reachable"
 }
 

@@ -1,0 +1,28 @@
+#!/usr/bin/env bash
+# Runs the tests that need their own kernel, in virtual machines, with dist/masterd or MASTERD_BIN. Needs root.
+# It also needs two idle cores: in a guest that gets less than half a core, the guards of masterd look frozen.
+#   run.sh [watchdog|ipmi|bond|nfs|unit_kinds]...
+set -euo pipefail
+
+cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
+((EUID == 0)) || { echo "tests/vm/run.sh needs root" >&2 && exit 1; }
+# Longer than a wait of guests.sh, whose message is more precise.
+: "${STAGE_SILENCE_S:=1200}"
+# shellcheck source=tools/test/stages.sh
+source tools/test/stages.sh
+readonly PARTS=(watchdog ipmi bond nfs unit_kinds)
+
+main() {
+  local part
+  (($# > 0)) || set -- "${PARTS[@]}"
+  for part; do
+    [[ " ${PARTS[*]} " == *" ${part} "* ]] || { echo "Unknown part ${part}; use one of: ${PARTS[*]}" >&2 && exit 64; }
+  done
+  tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
+    mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
+  tests/vm/image.sh
+  for part; do stage "${part}" unshare --net "tests/vm/${part}.sh"; done
+  summary
+}
+
+main "$@"
