@@ -107,6 +107,7 @@ Deno.test("a secure server serves only the services with its current key", async
   await masterd(first, "stop-zookeeper-quorum");
   await masterd(first, "secure --replace-key");
   await masterd(first, "start-zookeeper-quorum");
+  await masterd(first, "quorum-status --wait=100");
   assert.match(await masterd(first, "state get entry"), /One master per line/);
   assert.match(await masterd(second, "state ls", 69), /it has another key than/);
 });
