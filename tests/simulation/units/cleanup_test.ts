@@ -74,6 +74,13 @@ test(
   },
 );
 
+test("ExecStopPost= survives a slow unmount", TIDY, async (host) => {
+  await host.lead();
+  host.fileSystem().flushMs = 1000;
+  assert.equal(await host.crash(), undefined);
+  assert.match(await host.eventsAfter(STOP_POST_MS), /tidied db/);
+});
+
 test("a daemon with ExecStopPost= is killed in each term", TIDY, async (host) => {
   await host.lead();
   host.command.switch.restart();
