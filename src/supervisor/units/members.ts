@@ -1,7 +1,14 @@
 /** Finds the units that move with the listed ones, how each of them ends, and their order. */
 
-import { namedUnits, type Run, showUnits, STATE, type UnitProperties } from "./systemctl.ts";
-import { isMount, isVital, typeOf } from "./unit_name.ts";
+import {
+  namedUnits,
+  type Run,
+  showUnits,
+  STATE,
+  unitCondition,
+  type UnitProperties,
+} from "./systemctl.ts";
+import { isBootTarget, isMount, isVital, typeOf } from "./unit_name.ts";
 
 /**
  * - `daemon`: it ends with its processes.
@@ -47,7 +54,7 @@ const STOPPED_TYPES = ["service", "scope", "target", "socket", "timer", "path"];
 
 /**
  * Asks systemd until no further unit turns up. `suspects` are examined, too: systemd knows only of the dependent units
- * that it has loaded. With all members among them, one call is enough.
+ * that it has loaded. With all members among them, one call is usually enough.
  */
 export async function surveyUnits(
   listed: readonly string[],
@@ -58,8 +65,12 @@ export async function surveyUnits(
     const found = await showUnits(names, { names: PROPERTIES, ...call });
     names.forEach((name, index) => units.set(name, found[index]!));
     const { anchors, vital } = findAnchors(listed, units);
-    names = namedUnits(...[...anchors.keys()].flatMap((name) => neighborsOf(units.get(name)!)))
-      .filter((name) => !units.has(name) && !isVital(name));
+    names = namedUnits(
+      ...[...anchors].flatMap(([name, anchor]) => [
+        ...neighborsOf(units.get(name)!),
+        ...name === anchor ? [] : targetsWanting(units.get(name)),
+      ]),
+    ).filter((name) => !units.has(name) && !isVital(name));
     if (names.length > 0) continue;
     const members = [...anchors].filter(([name]) =>
       listed.includes(name) || STOPPED_TYPES.includes(typeOf(name))
@@ -97,10 +108,14 @@ export function isDiskCheck(name: string): boolean {
   return name.startsWith("systemd-fsck@");
 }
 
-/** Whether the boot would start this unlisted member, so that the leader must. */
+/**
+ * Whether the boot would start this unlisted member, so that the leader must. A target that is not active stands for
+ * another occasion, such as a shutdown or a restore.
+ */
 export function startsAtBoot(member: Member, { members, units }: Survey): boolean {
-  return !isListed(member) && namedUnits(units.get(member.name)?.WantedBy)
-    .some((name) => typeOf(name) === "target" && !members.some((other) => other.name === name));
+  return !isListed(member) && targetsWanting(units.get(member.name))
+    .filter((name) => !members.some((other) => other.name === name))
+    .some((name) => isBootTarget(name) || unitCondition(units.get(name) ?? {}) !== "ended");
 }
 
 /** The members that start this service on demand. */
@@ -110,6 +125,10 @@ export function triggersOf(service: string, { members, units }: Omit<Survey, "vi
 
 function isTrigger(name: string): boolean {
   return ["socket", "timer", "path"].includes(typeOf(name));
+}
+
+function targetsWanting({ WantedBy }: UnitProperties = {}): string[] {
+  return namedUnits(WantedBy).filter((name) => typeOf(name) === "target");
 }
 
 /** The units that may belong to this one. */

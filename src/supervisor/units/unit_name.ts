@@ -5,12 +5,13 @@ import { unescape } from "node:querystring";
 /** A unit that can be listed. Its name is safe as the name of a file, and is no pattern for systemctl. */
 export const UNIT_NAME = /^[\w\\][\w:.@\\-]*\.(?:service|mount|socket|timer)$/;
 
-const BOOT_TARGETS =
-  "basic cryptsetup default emergency final getty graphical halt kexec local-fs machines " +
-  "multi-user network network-online nss-lookup nss-user-lookup paths poweroff reboot remote-cryptsetup remote-fs " +
-  "rescue shutdown slices sockets swap sysinit time-set time-sync timers umount";
+const BOOT_TARGET = targetPattern(
+  "basic cryptsetup default getty graphical local-fs machines multi-user network network-online nss-lookup " +
+    "nss-user-lookup paths remote-cryptsetup remote-fs slices sockets swap sysinit time-set time-sync timers",
+);
 const VITAL = [
-  new RegExp(`^(?:${BOOT_TARGETS.replaceAll(" ", "|")})(?:-pre)?\\.target$`),
+  BOOT_TARGET,
+  targetPattern("emergency final halt kexec poweroff reboot rescue shutdown umount"),
   /^(?:sshd?|dropbear|dbus|dbus-broker|systemd-(?:logind|journald|user-sessions))(?:@.*)?\.(?:service|socket)$/,
   /^(?:session-.*\.scope|(?:user|user-runtime-dir|(?:\w+-)?getty)@.*)$/,
   /^masterd(?:-.*)?-(?:jobmanager|taskmanager|zookeeper|release)[-@.]/,
@@ -19,6 +20,11 @@ const VITAL = [
 /** A target of the boot, SSH, a login session or masterd itself. Without it, the host could not be repaired. */
 export function isVital(unit: string): boolean {
   return VITAL.some((pattern) => pattern.test(unit));
+}
+
+/** One of systemd's own targets that an ordinary boot reaches. */
+export function isBootTarget(unit: string): boolean {
+  return BOOT_TARGET.test(unit);
 }
 
 export function typeOf(unit: string): string {
@@ -32,4 +38,8 @@ export function isMount(unit: string): boolean {
 /** The name of a mount unit is its escaped path. */
 export function mountPointOf(unit: string): string {
   return unescape(`/${unit.replace(/\.mount$/, "").replaceAll("-", "/").replaceAll("\\x", "%")}`);
+}
+
+function targetPattern(names: string): RegExp {
+  return new RegExp(`^(?:${names.replaceAll(" ", "|")})(?:-pre)?\\.target$`);
 }

@@ -89,6 +89,19 @@ test(
   },
 );
 
+test("a dependent unit starts on the leader only if the boot would start it", APP, async (host) => {
+  const wantedBy = (WantedBy: string) => ({ PartOf: "app.service", WantedBy });
+  await host.setUp({
+    "shop.target": {},
+    "restore.target": {},
+    "part.service": wantedBy("shop.target"),
+    "restore.service": wantedBy("restore.target"),
+    "dump.service": wantedBy("shutdown.target reboot.target"),
+  });
+  await host.start("shop.target");
+  assert.equal(await host.lead(), "start shop.target, start app, start part");
+});
+
 test(
   "a unit cannot start again during an orderly stop",
   { "db.service": { stopMs: 5000 }, ...APP },
