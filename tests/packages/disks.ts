@@ -6,6 +6,7 @@ import { type DiskReleaseOptions, releaseDisk } from "../../src/supervisor/units
 import { LINUX } from "../../src/supervisor/units/system.ts";
 import { outputOf } from "../../src/supervisor/units/systemctl.ts";
 import { HookMounts } from "../../src/supervisor/workload/hook_mounts.ts";
+import { runAfterStop } from "../../src/supervisor/workload/hooks.ts";
 import { recordedLog } from "../support/recorded_log.ts";
 import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
@@ -216,6 +217,25 @@ test("the mount of a hook counts until the kernel lets go of it", async (disk) =
   await disk.assertFreed({ victims });
   assert.ok(!mounts.areLeft());
 });
+
+test("a hook has not succeeded while its earlier attempt still writes", async (disk) => {
+  const argv = ["sh", "-c", "! mountpoint -q other || umount other"] as const;
+  const afterStop = { argv, timeoutMs: 3000, environment: {}, cwd: disk.root };
+  const workload = { id: crypto.randomUUID(), afterStop };
+  // The attempts share only the workload, as after a restart of the daemon.
+  const attempt = () => runAfterStop(workload, { logger: disk.log.logger });
+  await disk.sh("mkfs.ext4 -q disk/image 64M; mount -o loop disk/image other");
+  {
+    await using frozen = new AsyncDisposableStack();
+    await disk.sh("head -c 1M /dev/zero >other/file; fsfreeze --freeze disk");
+    frozen.defer(async () => void await disk.sh("fsfreeze --unfreeze disk"));
+    assert.ok((await attempt())?.hasSurvivor);
+    assert.ok(!LINUX.isMounted(`${disk.root}/other`));
+    assert.match(`${(await attempt())?.reason}`, /earlier attempt/);
+  }
+  await until(attempt, (remains) => remains === undefined);
+  assert.equal(LINUX.findDisk(`${disk.root}/disk/image`), undefined);
+}, ["ext4"]);
 
 test("subvolumes belong to their disk", async (disk) => {
   await disk.sh(
