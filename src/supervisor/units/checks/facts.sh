@@ -16,12 +16,21 @@ if [ "$(id -u)" = 0 ] || sudo -n -k true 2>/dev/null; then echo "HasRoot=yes"; f
 has_noauto() { systemctl cat -- "$1" 2>/dev/null | grep -q '^Options=.*\bnoauto\b'; }
 path_of() { systemd-escape --unescape --path -- "${1%.mount}"; }
 
-# systemd knows nothing of a dependent unit that it has not loaded, such as one that cron starts.
-for unit; do
-  printf '%s\n' "${unit}"
-  case ${unit} in *.mount) path_of "${unit}" ;; esac
-done | grep -rlsF -f - /etc/systemd/system /run/systemd/system /run/systemd/generator* /usr/local/lib/systemd/system \
-  /usr/lib/systemd/system /lib/systemd/system | sed 's,\.d/[^/]*$,,; s,.*/,Mentions=,'
+names_and_paths() {
+  for unit; do
+    printf '%s\n' "${unit}"
+    case ${unit} in *.mount) path_of "${unit}" ;; esac
+  done
+}
+
+# systemd knows nothing of a dependent unit that it has not loaded, such as one that cron starts. It cannot load a template.
+files=$(names_and_paths "$@" | grep -rlsF -f - /etc/systemd/system /run/systemd/system /run/systemd/generator* \
+  /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system)
+printf '%s\n' "${files}" | sed 's,\.d/[^/]*$,,; s,.*/,Mentions=,; /^$/d'
+printf '%s\n' "${files}" | grep '@\.service' | while TMOUT=0 read -r file; do
+  grep -E '^(Requires|Requisite|BindsTo|PartOf|RequiresMountsFor)=' "${file}" | grep -qwF "$(names_and_paths "$@")" &&
+    printf '%s\n' "${file}"
+done | sed 's,\.d/[^/]*$,,; s,.*/,DependentTemplates=,'
 
 for file in /etc/systemd/system/*.d/"${drop_in}"; do
   [ -e "${file}" ] || continue
