@@ -6,9 +6,13 @@ import type { Target } from "./deployment.ts";
 import { StepError } from "./shell_session.ts";
 import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 import { KEYS } from "../../config/keys.ts";
+import { isDiskCheck, isListed, type Member } from "../../supervisor/units/members.ts";
+import { factsOf } from "../program_units/protection.ts";
 
 interface CheckOptions extends Operation {
   stagedDir: string;
+  /** The listed units of the program. */
+  units?: readonly string[];
   /** Accepts a version that ignores keys. */
   isForced?: boolean;
 }
@@ -16,7 +20,7 @@ interface CheckOptions extends Operation {
 /** Lets the version to install check the configuration of a host, in the environment that the scripts give to daemons. */
 export async function checkTargetVersion(
   { host, progress }: Target,
-  { stagedDir, isForced, ...operation }: CheckOptions,
+  { stagedDir, units, isForced, ...operation }: CheckOptions,
 ): Promise<void> {
   const { installation } = operation;
   const { homeDir, properties } = installation;
@@ -37,12 +41,16 @@ export async function checkTargetVersion(
   target.errors.filter(Boolean).forEach(warn);
   if (!isChange) return;
   const installed = await checkWith(homeDir);
-  if (losesUnitLimits(installed.output, target.output)) {
-    throw new OperationError(
-      `That version ignores the units' own time limits, and could kill a database while it stops. Set ${KEYS.jobmanagerStopTimeout.name} ` +
-        `to the time that all units together need, and ${KEYS.jobmanagerReadyTimeout.name} if their start can take more than 60 s. Then run masterd deploy-cluster, and repeat this command.`,
-      { exitCode: EXIT_CONFIGURATION },
-    );
+  if (units && losesUnitSupport(installed.output, target.output)) {
+    const { members = [] } = await factsOf(host, units, operation) ?? {};
+    const { demands, warning } = unitLosses(members, target.output);
+    if (warning) warn(`[WARN] ${warning}`);
+    if (demands.length > 0) {
+      throw new OperationError(
+        `${demands.join(" ")} Then run masterd deploy-cluster, and repeat this command.`,
+        { exitCode: EXIT_CONFIGURATION },
+      );
+    }
   }
   const ignored = installed.failure === undefined
     ? lostKeys(installed.output, target.output)
@@ -59,13 +67,41 @@ export async function checkTargetVersion(
   );
 }
 
-/** Whether units would stop within stop-grace. The key force-unmount came with the release that uses their own limits. */
-export function losesUnitLimits(installed: readonly string[], target: readonly string[]): boolean {
-  const usesLimits = (lines: readonly string[]) =>
+/** Whether the target is 0.4.0. The key force-unmount came with time limits, stop actions and dependent units. */
+export function losesUnitSupport(installed: readonly string[], target: readonly string[]): boolean {
+  const hasSupport = (lines: readonly string[]) =>
     lines.some((line) => line.startsWith(`${KEYS.jobmanagerForceUnmount.name}: `));
-  const keys = settingsInUse(target).map(({ key }) => key);
-  return usesLimits(installed) && !usesLimits(target) && keys.includes(KEYS.jobmanagerUnits.name) &&
-    !keys.includes(KEYS.jobmanagerStopTimeout.name);
+  return hasSupport(installed) && !hasSupport(target) &&
+    settingsInUse(target).some(({ key }) => key === KEYS.jobmanagerUnits.name);
+}
+
+/** What 0.4.0 needs to run these units safely, given the output of its `check-config`. */
+export function unitLosses(
+  members: readonly Member[],
+  target: readonly string[],
+): { demands: string[]; warning?: string } {
+  const lacks = ({ name }: { name: string }): boolean =>
+    !settingsInUse(target).some(({ key }) => key === name);
+  const names = (test: (member: Member) => boolean): string =>
+    members.filter(test).map(({ name }) => name).join(", ");
+  const resources = names(({ kind }) => kind === "resource");
+  const dependent = names((one) => !isListed(one) && !isDiskCheck(one.name));
+  const { jobmanagerStopTimeout, jobmanagerReadyTimeout, jobmanagerAfterStop } = KEYS;
+  const demands = [
+    lacks(jobmanagerStopTimeout) &&
+    `That version ignores the units' own time limits, and could kill a database while it stops. Set ${jobmanagerStopTimeout.name} ` +
+      `to the time that all units together need, and ${jobmanagerReadyTimeout.name} if their start can take more than 60 s.`,
+    resources !== "" && lacks(jobmanagerAfterStop) &&
+    `After a crash or a lost lease, that version lets another host take over before the stop action of ${resources} has run. ` +
+      `Repeat that action in ${jobmanagerAfterStop.name}.`,
+  ].filter((demand) => demand !== false);
+  if (dependent === "") return { demands };
+  return {
+    demands,
+    warning:
+      `That version does not move ${dependent} with the listed units, or keep them off standbys. ` +
+      `Add those that must run to ${KEYS.jobmanagerUnits.name}, and disable the others.`,
+  };
 }
 
 /** The keys that are set and have an effect in one output of `check-config`, but not in the other. */

@@ -65,7 +65,12 @@ export class Upgrade {
       await deployment.stage(manifest);
       this.#targets = deployment.targets;
       await deployment.forEach((target) =>
-        checkTargetVersion(target, { ...operation, isForced, stagedDir: deployment.stagedDir })
+        checkTargetVersion(target, {
+          ...operation,
+          isForced,
+          stagedDir: deployment.stagedDir,
+          units: configuration.jobmanager.command?.units,
+        })
       );
       if (deployment.exitCode === 0) {
         const sums = await replacingFiles(manifest);
