@@ -2,7 +2,7 @@
 # Prints the path of the tarball of the previous release, or of the commit in the argument. It is built at the first use.
 set -euo pipefail
 
-readonly COMMIT="${1:-e21fafbc}"
+readonly COMMIT="${1:-78575291}"
 readonly tarball="${PWD}/.cache/masterd-${COMMIT}.tar.gz" work="${PWD}/.cache/release.unfinished"
 if [[ ! -e "${tarball}" ]]; then
   rm -rf -- "${work}"

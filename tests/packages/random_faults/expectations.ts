@@ -2,7 +2,7 @@
 import { createHash } from "node:crypto";
 import { type Cluster, within } from "./cluster.ts";
 import { isLeader } from "./observers.ts";
-import { switchOver } from "./operations.ts";
+import { switchOver, versionOnDisk } from "./operations.ts";
 import { serverMode } from "./server_mode.ts";
 import { BARS, canServe, FAULTS, has, HOST_FAULTS, hostsUp, type Situation } from "./situation.ts";
 
@@ -60,11 +60,19 @@ export async function tryPromise(cluster: Cluster, changedAt: number): Promise<v
   if (/"severity": ?"(warning|critical)"/.test(record.last("operation")!.output)) return;
   const suspect = standbys.find((host) => cluster.conditions.some((each) => each.host === host));
   const target = suspect ?? standbys.find((host) => host > leader) ?? standbys[0]!;
-  // Nothing shows how a congested link will behave, that a hook or the command will fail, or that a hook will not mount a missing volume.
+  // Nothing shows how a congested link will behave, that a hook or the command will fail, or that a hook or a unit lacks its volume.
   const isPromised = !has(cluster, ["slow_link"]) && !has(cluster, ["failing_hook"], leader) &&
-    !has(cluster, ["failing_command"], target) &&
-    !(setup.hasHooks && has(cluster, ["late_mount"], target));
+    !has(cluster, ["failing_command"], target) && !hasUnreadFile(cluster) &&
+    !((setup.hasHooks || setup.hasUnits) && has(cluster, ["late_mount"], target));
   await switchOver(cluster, target, { isPromised });
+}
+
+/** Whether all masters have a file that the running unit has not read. Status must report any other difference. */
+function hasUnreadFile(cluster: Cluster): boolean {
+  const { setup, record } = cluster;
+  const [version, ...others] = new Set(setup.masters.map((host) => versionOnDisk(cluster, host)));
+  return setup.hasUnits === true && others.length === 0 &&
+    !record.last("answer")!.version.endsWith(`.${version}`);
 }
 
 /** Returns false if ZooKeeper keeps a slow or stalled leader, with which masterd promises nothing. */

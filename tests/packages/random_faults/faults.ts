@@ -35,10 +35,10 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   cut_zookeeper: { ...ofMachine("cut_zookeeper", "reconnect_zookeeper"), isPossible: isUp },
   slow_link: { ...ofMachine("slow_down", "speed_up"), isPossible: isMasterUp },
   stall_disk: { ...ofMachine("stall_disk", "resume_disk"), isPossible: isMasterUp },
-  stall_binary: { ...ofMachine("stall_binary", "resume_disk"), isPossible: isCurrentMaster },
+  stall_binary: { ...ofMachine("stall_binary", "resume_disk"), isPossible: isMasterUp },
   unplug_clients: {
     ...ofMachine("unplug_clients", "plug_clients"),
-    isPossible: (now, host) => now.setup.hasAddress && isCurrentMaster(now, host),
+    isPossible: (now, host) => now.setup.hasAddress && isMasterUp(now, host),
   },
   failing_check: {
     ...ofFile("/var/tmp/failing_check"),
@@ -47,12 +47,12 @@ export const FAULT_STEPS: Record<FaultName, StepKind> = {
   },
   failing_hook: {
     ...ofFile("/var/tmp/failing_hook"),
-    isPossible: (now, host) => now.setup.hasHooks && isCurrentMaster(now, host),
+    isPossible: (now, host) => now.setup.hasHooks && isMasterUp(now, host),
     cards: 3,
   },
   failing_command: {
     ...FAILING_COMMAND,
-    isPossible: (now, host) => now.setup.hasCommand && isCurrentMaster(now, host),
+    isPossible: (now, host) => now.setup.hasCommand && isMasterUp(now, host),
     async take(cluster, host) {
       await FAILING_COMMAND.take(cluster, host);
       await killCommand(cluster, host);
@@ -146,11 +146,6 @@ function ofFile(path: string): Actions {
 
 function isUp(now: Situation, host: number): boolean {
   return hostsUp(now).includes(host);
-}
-
-/** For the faults that the earlier release is known not to survive. */
-function isCurrentMaster(now: Situation, host: number): boolean {
-  return isMasterUp(now, host) && !has(now, ["downgrade"]);
 }
 
 /** ZooKeeper can lose data if a server is emptied while another one is empty or behind. */

@@ -1,7 +1,8 @@
 /** Installs the drawn setup with the commands of the manual. */
 import type { Cluster } from "./cluster.ts";
 import { RECEIVER, VIRTUAL_IP } from "./observers.ts";
-import { has } from "./situation.ts";
+import { has, type Release } from "./situation.ts";
+import { afterStopHook, unitList } from "./unit_group.ts";
 
 export async function install(cluster: Cluster): Promise<void> {
   const { setup } = cluster;
@@ -24,8 +25,10 @@ export async function install(cluster: Cluster): Promise<void> {
 export async function addMachine(cluster: Cluster, host: number): Promise<void> {
   await cluster.machines.call("create_machine", host, cluster.user);
   await cluster.machines.call("switch_on", host);
-  if (cluster.setup.hasUnits) {
-    await cluster.insist("cp /opt/app/app.service /etc/systemd/system && systemctl daemon-reload", {
+  if (cluster.setup.hasUnits && cluster.setup.masters.includes(host)) {
+    // The earlier release lists the dependent unit, and so refuses it if it is enabled.
+    const action = has(cluster, ["downgrade"]) ? "daemon-reload" : "enable indexer";
+    await cluster.insist(`cp /opt/app/units/* /etc/systemd/system && systemctl ${action}`, {
       host,
     });
   }
@@ -36,7 +39,7 @@ export async function addMachine(cluster: Cluster, host: number): Promise<void> 
 /** Unpacks the releases on host 1, unless it has them, and returns the command that installs one from there. */
 export async function upgradeCommand(
   cluster: Cluster,
-  release: "earlier" | "current",
+  release: Release,
 ): Promise<string> {
   const isTarball = (name: string): boolean =>
     name === "earlier" || cluster.setup.form === "tarball";
@@ -55,14 +58,23 @@ export async function upgradeCommand(
 function initArguments({ setup, limits }: Cluster): string[] {
   const check = setup.hasCommand ? "exec: /opt/app/check.sh 1" : "http://localhost:7000/";
   const receiver = `http://${RECEIVER.hostname}:${RECEIVER.port}/`;
+  const release = setup.hasEarlierRelease ? "earlier" : "current";
+  const afterStop = afterStopHook(setup, release);
+  const units = [
+    ...unitList(1, release).map((unit) => `--unit ${unit}`),
+    // This makes masters compare the file.
+    "--validate 'test -s /opt/masterd/conf/app.conf'",
+    // The default, unless a busy machine needs a longer failover time.
+    `-D masterd.jobmanager.after-stop-timeout=${Math.round(limits.failoverMs / 3)}ms`,
+  ];
   return [
     setup.masters.length === 3 ? "host1 host2 host3" : "host1 host2 --witness host3",
     `--failover-time ${limits.failoverMs}ms`,
     setup.hasUnits
-      ? "--unit app --ready 7000"
+      ? `${units.join(" ")} --no-watchdog --ready 7000`
       : setup.hasCommand && "--command '/srv/app/server 1 --config conf/app.conf' --ready 7000",
-    setup.hasHooks &&
-    "--before-start '/opt/app/hook.sh claim' --after-stop '/opt/app/hook.sh release'",
+    setup.hasHooks && "--before-start '/opt/app/hook.sh claim'",
+    afterStop !== "" && `--after-stop '${afterStop}'`,
     setup.hasFiles && "-D masterd.jobmanager.files=/srv/app/data/",
     setup.hasAddress && `--virtual-ip ${VIRTUAL_IP}/24 --no-workers`,
     setup.hasCheck && `--check '${check}' -D masterd.jobmanager.check-interval=${limits.checkMs}ms`,

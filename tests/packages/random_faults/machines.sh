@@ -2,10 +2,11 @@
 # The disks and links of the machines, and their faults. Sourced after hosts.sh. Each machine has a second link to the
 # network of the virtual IP address, masterd on a disk that can stall, and the program and its data on a volume.
 # All share /observed, also when they are cut off. Unless noted, the argument of a function is a machine.
+# /dev/shared is a loop device for each machine, so the kernel tells who has it, and a second mount can do no harm.
 
 # shellcheck source=tests/packages/evicted_pages.sh
 source tests/packages/evicted_pages.sh
-disks=()
+disks=() loop_devices=()
 
 create_networks() {
   create_network
@@ -15,8 +16,21 @@ create_networks() {
   install -m 666 /dev/null "${hosts_dir}/observed/starts"
 }
 
+attach_shared_disk() {
+  local base="${hosts_dir}/$1"
+  /sbin/mkfs.ext4 -q "${base}/shared" 16M >/dev/null
+  loop_devices[$1]="$(losetup --find --show "${base}/shared")"
+  rm -rf "${base}/root/devices"
+  mkdir -p "${base}"/root/{devices,srv/disk}
+  cp -a "${loop_devices[$1]}" "${base}/root/devices"
+  ln -s "${loop_devices[$1]}" "${base}/root/devices/shared"
+  ln -s "/sys/fs/ext4/${loop_devices[$1]##*/}" "${base}/ext4"
+}
+
 attach_disks() {
   local base="${hosts_dir}/$1"
+  attach_shared_disk "$1"
+  ln -s "${cgroups}/$1" "${base}/cgroup"
   mount --bind "${hosts_dir}/observed" "${base}/root/observed"
   bindfs -f -o kernel_cache "${base}/disk" "${base}/root/opt/masterd" &
   disks[$1]=$!
@@ -105,6 +119,7 @@ keep_logs() { # DIRECTORY
 }
 
 remove_disks() {
+  losetup --detach "${loop_devices[@]}"
   umount --quiet --recursive "${hosts_dir}"/*/root/opt/masterd
   kill "${disks[@]}" 2>/dev/null
 }

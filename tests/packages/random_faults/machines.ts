@@ -1,6 +1,8 @@
 const SSH_LIMIT_S = 400;
 /** The host number of the machine that was replaced last. */
 const RETIRED = 5;
+/** Host 4 is a clone. */
+export const ALL_HOSTS = [1, 2, 3, 4, RETIRED];
 
 /** The machines of machines.sh, by the number of the host that each currently is. */
 export class Machines {
@@ -40,7 +42,10 @@ export class Machines {
     this.renumber(host);
   }
 
-  /** `path` begins with `root`, with `disk` for the installation even while it stalls, or with `net` of /proc. */
+  /**
+   * `path` begins with `root`, with `disk` for the installation even while it stalls, with `net` of /proc, with `cgroup`,
+   * or with `ext4` for the shared disk in /sys.
+   */
   path(host: number, path: string): string {
     return `${this.directory}/${this.#number(host)}/${path}`;
   }

@@ -1,9 +1,12 @@
 /** Records what the client gets and what masterd reports, without starting a process. */
 import { setTimeout as sleep } from "node:timers/promises";
+import { isDeepStrictEqual } from "node:util";
 import type { PastLeadership } from "../../../src/api/cluster_document.ts";
 import type { Cluster } from "./cluster.ts";
+import { ALL_HOSTS } from "./machines.ts";
 import type { Facts } from "./record.ts";
 import { has } from "./situation.ts";
+import { partsOn } from "./unit_group.ts";
 
 export const VIRTUAL_IP = "10.78.0.100";
 export const RECEIVER = { hostname: "10.77.0.254", port: 9000 };
@@ -19,7 +22,7 @@ interface ClusterReply {
 
 /** Observes until the signal is aborted. */
 export async function observe(cluster: Cluster, signal: AbortSignal): Promise<void> {
-  const { masters, hasAddress, hasCommand, hasHooks, hasFiles } = cluster.setup;
+  const { masters, hasAddress, hasCommand, hasHooks, hasFiles, hasUnits } = cluster.setup;
   const every = async (intervalMs: number, look: () => unknown): Promise<void> => {
     while (!signal.aborted) await Promise.all([look(), sleep(intervalMs)]);
   };
@@ -33,6 +36,7 @@ export async function observe(cluster: Cluster, signal: AbortSignal): Promise<vo
     hasCommand && every(500, () => readStarts(cluster)),
     hasAddress && every(100, () => findHolders(cluster)),
     hasHooks && every(50, () => findMounts(cluster)),
+    hasUnits && every(25, () => findGroup(cluster)),
     Deno.serve({ ...RECEIVER, signal, onListen() {} }, (request) => receive(cluster, request))
       .finished,
   ]);
@@ -104,6 +108,16 @@ function findMounts({ machines, record }: Cluster): void {
   if (hosts.join() !== before.join()) record.add("mounts", { hosts });
 }
 
+function findGroup({ machines, record }: Cluster): void {
+  const look = (hosts: number[]): Facts["group"]["holders"] =>
+    hosts.map((host) => ({ host, parts: partsOn(machines, host) }))
+      .filter(({ parts }) => parts.length > 0);
+  const first = look(ALL_HOSTS);
+  // The group may have moved between two reads.
+  const holders = first.length > 1 ? look(first.map(({ host }) => host)) : first;
+  if (!isDeepStrictEqual(holders, record.last("group")?.holders)) record.add("group", { holders });
+}
+
 async function readStatus({ record }: Cluster, host: number, known: Set<string>): Promise<void> {
   const reply = await get<ClusterReply>(`${addressOf(host)}:8081/api/v1/cluster`, 3000);
   if (reply === undefined) return;
@@ -151,7 +165,7 @@ function leadershipOf(past: PastLeadership): Facts["leadership"] {
 }
 
 async function receive(cluster: Cluster, request: Request): Promise<Response> {
-  const { reportedBy, event, leader, severity, message, summary, service } = await request.json();
+  const { reportedBy, event, leader, severity, message, service } = await request.json();
   const isAccepted = !has(cluster, ["receiver_down"]);
   cluster.record.add("notification", {
     host: hostOf(reportedBy)!,
@@ -161,7 +175,6 @@ async function receive(cluster: Cluster, request: Request): Promise<Response> {
     message,
     service: service?.state,
     isAccepted,
-    isFromEarlierRelease: summary === undefined,
   });
   return new Response(null, { status: isAccepted ? 204 : 503 });
 }

@@ -12,9 +12,11 @@ import {
   hostsUp,
   isMasterUp,
   type OperationName,
+  type Release,
   type Situation,
 } from "./situation.ts";
 import type { StepKind } from "./step_kind.ts";
+import { configureUnits, partsOn } from "./unit_group.ts";
 
 export const OPERATION_STEPS: Record<OperationName, StepKind> = {
   switchover: { isPossible: canOperateOn, take: switchOver, canOverlap: true, cards: 2 },
@@ -57,11 +59,7 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
   program_stop: {
     isPossible: canControlProgram,
     canOverlap: true,
-    take: (cluster, host) =>
-      cluster.run(`./masterd program stop ${cluster.timeoutOption}`, {
-        host,
-        effect: { isStopped: true },
-      }),
+    take: stopProgram,
     canRepair: canServe,
     repair: (cluster) =>
       cluster.insist(`./masterd program start ${cluster.timeoutOption}`, { effect: {} }),
@@ -73,10 +71,10 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     cards: 2,
   },
   downgrade: {
-    isPossible: (now, host) => host === 1 && now.conditions.length === 0 && !now.setup.hasUnits,
-    take: (cluster) => upgrade(cluster, "earlier"),
+    isPossible: (now, host) => host === 1 && now.conditions.length === 0,
+    take: downgrade,
     canRepair: canRestartAll,
-    repair: (cluster) => upgrade(cluster, "current"),
+    repair: endDowngrade,
   },
   takeover: TAKEOVER,
   remove_host: REMOVE_HOST,
@@ -98,8 +96,6 @@ function canOperateOn(now: Situation, host: number): boolean {
 }
 
 function canEdit(now: Situation, host: number): boolean {
-  // masterd does not deploy the files of a unit.
-  if (now.setup.hasUnits) return false;
   return now.setup.hasCommand && canOperateOn(now, host) &&
     !has(now, ["edit", "change", "downgrade", "remove_host"]);
 }
@@ -112,10 +108,24 @@ function canRestartAll(now: Situation): boolean {
   return !has(now, [...FAULTS, ...BARS, "program_stop"]);
 }
 
+/** From host 2, it keeps the units before the service running. */
+function stopProgram(cluster: Cluster, host: number): Promise<boolean> {
+  const isPartial = cluster.setup.hasUnits && host === 2 && !has(cluster, ["downgrade"]);
+  const [version] = cluster.record.last("answer")!.version.split(".");
+  const unit = isPartial ? `--unit app@${version} ` : "";
+  return cluster.run(`./masterd program stop ${unit}${cluster.timeoutOption}`, {
+    host,
+    effect: { isStopped: true },
+  });
+}
+
 async function restartDaemon(cluster: Cluster, host: number): Promise<void> {
+  const { machines } = cluster;
   await cluster.run("bin/jobmanager.sh stop", {
     host,
-    inspect: () => cluster.machines.hasMount(host) ? [`host${host} still has the mount`] : [],
+    inspect: () =>
+      [...machines.hasMount(host) ? ["mount"] : [], ...partsOn(machines, host)]
+        .map((part) => `host${host} still has the ${part}`),
   });
   await cluster.run(`${cluster.systemctl} start --all 'masterd*jobmanager*'`, { host });
 }
@@ -134,7 +144,7 @@ async function restartAll(cluster: Cluster, host: number): Promise<void> {
   });
 }
 
-function versionOnDisk({ machines }: Cluster, host: number): number {
+export function versionOnDisk({ machines }: Cluster, host: number): number {
   return Number(machines.read(host, "disk/conf/app.conf"));
 }
 
@@ -188,6 +198,8 @@ async function change(cluster: Cluster, host: number): Promise<void> {
 
 async function rollOut(cluster: Cluster, host: number): Promise<void> {
   const version = await edit(cluster, host, { changesCommand: true });
+  // Only here, because a master cannot start a new unit before a deployment has protected it.
+  if (cluster.setup.hasUnits) await configureUnits(cluster, { host, version, release: "current" });
   if (!await deploy(cluster, host)) {
     await cluster.insist("./masterd deploy-cluster --force", { host });
   }
@@ -198,7 +210,40 @@ async function rollOut(cluster: Cluster, host: number): Promise<void> {
   });
 }
 
-async function upgrade(cluster: Cluster, release: "earlier" | "current"): Promise<void> {
+async function downgrade(cluster: Cluster): Promise<void> {
+  if (cluster.setup.hasUnits) {
+    await cluster.awaitHealth();
+    await cluster.run(await upgradeCommand(cluster, "earlier"), { host: 1 });
+    const { code, output } = cluster.record.last("operation")!;
+    const needs = ["stop-timeout", "indexer", ...cluster.setup.hasHooks ? [] : ["after-stop"]];
+    await cluster.expect(
+      "the refusal of a downgrade that the settings do not allow",
+      0,
+      () => code === 78 && needs.every((text) => output.includes(text)),
+    );
+    await deployUnitsFor(cluster, "earlier");
+  }
+  await upgrade(cluster, "earlier");
+}
+
+async function endDowngrade(cluster: Cluster): Promise<void> {
+  await upgrade(cluster, "current");
+  if (!cluster.setup.hasUnits) return;
+  await deployUnitsFor(cluster, "current");
+  await cluster.insist("./masterd install-units");
+  for (const host of cluster.setup.masters) {
+    await cluster.insist("systemctl enable indexer", { host });
+  }
+  await cluster.awaitHealth();
+  await cluster.insist("./masterd rolling-restart", { effect: { isRestarted: true } });
+}
+
+async function deployUnitsFor(cluster: Cluster, release: Release): Promise<void> {
+  await configureUnits(cluster, { host: 1, version: versionOnDisk(cluster, 1), release });
+  await cluster.insist("./masterd deploy-cluster", { host: 1 });
+}
+
+async function upgrade(cluster: Cluster, release: Release): Promise<void> {
   await cluster.awaitHealth();
   const command = await upgradeCommand(cluster, release);
   const { machines, record, setup } = cluster;
@@ -211,9 +256,11 @@ async function upgrade(cluster: Cluster, release: "earlier" | "current"): Promis
   const isUpgraded = (host: number): boolean =>
     size(host, "disk") === size(1, `root/var/tmp/${release}`) &&
     record.all("status").some((status) => status.host === host && status.startedAt > from);
+  // The drop-in files of the earlier release cause a warning until they are renewed.
+  const isQuiet = release === "current" && !(setup.hasUnits && has(cluster, ["downgrade"]));
   await cluster.insist(command, {
     host: 1,
-    effect: { isRestarted: setup.hasCommand, isQuiet: release === "current" },
+    effect: { isRestarted: setup.hasCommand, isQuiet },
     inspect: () =>
       setup.masters.filter((host) => !isUpgraded(host)).map((host) =>
         `host${host} runs the other release`

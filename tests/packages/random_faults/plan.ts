@@ -30,8 +30,10 @@ export interface Plan {
   steps: Step[];
 }
 
-/** Units need root, which the test uses for an address, and a release that knows them. */
-const WITH_UNITS = { hasUnits: true, hasCommand: true, hasAddress: true, hasEarlierRelease: false };
+/** Units need root, which the test uses for an address. */
+const WITH_UNITS = { hasUnits: true, hasCommand: true, hasAddress: true };
+/** Half of the remainders of a seed by 8. The others include those of the seeds that failed before there were units. */
+const UNIT_REMAINDERS = [0, 2, 3, 4];
 const PAUSES = ["none", "none", "short", "short", "short", "long"] as const;
 /** By the number of conditions that last. */
 const REPAIR_PERCENT = [0, 30, 60, 85];
@@ -51,7 +53,7 @@ const STOPS: readonly StepName[] = [
 export function drawPlan(seed: number, length: number): Plan {
   const random = randomSource(seed);
   // Not drawn from `random`, so that the seeds that have failed keep their plans.
-  const setup = { ...drawSetup(random), ...seed % 8 === 0 && WITH_UNITS };
+  const setup = { ...drawSetup(random), ...UNIT_REMAINDERS.includes(seed % 8) && WITH_UNITS };
   const situation = { setup, conditions: firstConditions(setup) };
   const deck: StepName[] = [];
   let previous: Condition | undefined;

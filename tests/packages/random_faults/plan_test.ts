@@ -13,6 +13,15 @@ Deno.test("drawPlan() draws every kind of step", () => {
   assert.deepEqual(new Set(names), new Set(Object.keys(STEPS)));
 });
 
+Deno.test("drawPlan() gives half of the seeds units, also with edits and the earlier release", () => {
+  const plans = SEEDS.slice(0, 96).map((seed) => drawPlan(seed, 30))
+    .filter(({ setup }) => setup.hasUnits);
+  const names = new Set(plans.flatMap(({ steps }) => steps.map(({ name }) => name)));
+  assert.equal(plans.length, 48);
+  assert.ok(plans.some(({ setup }) => setup.hasEarlierRelease));
+  assert.deepEqual(names, new Set(Object.keys(STEPS)));
+});
+
 Deno.test("drawPlan() leaves only conditions that can be repaired", () => {
   for (const seed of SEEDS) {
     const { setup, steps } = drawPlan(seed, 30);

@@ -1,5 +1,6 @@
 /** Everything that the judgment needs. Times are milliseconds of the wall clock, which all machines share. */
 import type { Condition, Setup } from "./situation.ts";
+import type { Part } from "./unit_group.ts";
 
 export interface Limits {
   failoverMs: number;
@@ -64,6 +65,8 @@ export interface Facts {
   holders: { hosts: number[] };
   /** These hosts have the shared disk until the next such entry, in the order in which they got it. */
   mounts: { hosts: number[] };
+  /** These hosts have these parts of the group of units until the next such entry. */
+  group: { holders: { host: number; parts: Part[] }[] };
   /** The master of this host reports files without which the service has continued. */
   leftBehind: { host: number };
   /** `defects`: what an inspection of the hosts has found afterwards. */
@@ -106,7 +109,6 @@ export interface Facts {
     message: string;
     service?: string;
     isAccepted: boolean;
-    isFromEarlierRelease?: boolean;
   };
 }
 

@@ -3,13 +3,15 @@
 /** What is copied to the first host: the tarball, or the binary into the installation or into /usr/local/bin. */
 export const FORMS = ["tarball", "binary", "system binary"] as const;
 
+export type Release = "earlier" | "current";
+
 export interface Setup {
   form: typeof FORMS[number];
   /** Without host 3, that host is a witness. */
   masters: number[];
   /** Otherwise the program runs on all masters, and only the address moves. */
   hasCommand: boolean;
-  /** The program is a systemd unit. */
+  /** The program is the group of host/units. */
   hasUnits?: boolean;
   hasHooks: boolean;
   hasFiles: boolean;
