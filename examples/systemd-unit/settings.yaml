@@ -1,3 +1,3 @@
 masterd.jobmanager.units: srv-db.mount postgresql@15-main shop nginx
 masterd.jobmanager.watchdog: /dev/watchdog
-masterd.jobmanager.ready: "80"
+masterd.jobmanager.ready: http://localhost/

@@ -42,6 +42,7 @@ import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
 import DOCS_FINDINGS_MD from "../../docs/findings.md" with { type: "text" };
+import DOCS_FLINK_EXAMPLE_MD from "../../docs/flink-example.md" with { type: "text" };
 import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
 import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
 import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
@@ -174,6 +175,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
   "docs/files.md": DOCS_FILES_MD,
   "docs/findings.md": DOCS_FINDINGS_MD,
+  "docs/flink-example.md": DOCS_FLINK_EXAMPLE_MD,
   "docs/flink-jobs.md": DOCS_FLINK_JOBS_MD,
   "docs/flink.md": DOCS_FLINK_MD,
   "docs/glossary.md": DOCS_GLOSSARY_MD,

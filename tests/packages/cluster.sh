@@ -15,22 +15,22 @@ tools/apt.sh curl=curl openssl=openssl ip=iproute2 ssh=openssh-client /sbin/mkfs
 
 needs_packages() { # PART...
   local part
-  for part; do [[ "${part}" == @(flink_hosts|hardened_hosts|tutorial|unit_cases) ]] || return 0; done
+  for part; do [[ "${part}" == @(flink_hosts|hardened_hosts|tutorial|unit_cases|unit_recipes) ]] || return 0; done
   return 1
 }
 
 main() {
   local part script
-  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
-  [[ "$*" == @(tutorial|unit_cases) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
+  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases unit_recipes systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  [[ "$*" == @(tutorial|unit_cases|unit_recipes) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
   if [[ -z "${PACKAGES:-}" ]] && needs_packages "$@"; then
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(tutorial|unit_cases|single_binary|hardened_hosts|shipped_zookeeper|secure|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(tutorial|unit_cases|unit_recipes|single_binary|hardened_hosts|shipped_zookeeper|secure|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
-  [[ " $* " != *" "@(logout|unit_group)" "* ]] || tests/packages/image.sh postgresql-15
+  [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" unit_cases "* ]] || tests/packages/image.sh e2fsprogs
   [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"

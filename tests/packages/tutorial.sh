@@ -60,7 +60,7 @@ start_and_move() {
   is_healthy
   next status
   prints '^(host\d):8081 +leader .*^\1$' "${block}"
-  next 'switchover --to host2'
+  next 'switchover host2'
   run "$(head -n 1 <<<"${block}")"
   wait_for 10 prints '^host2$' "${block#*$'\n'}"
 }
@@ -77,7 +77,7 @@ crash() {
 }
 
 lose_host() { # FAULT REPAIR
-  next 'switchover --to host3'
+  next 'switchover host3'
   run "${block}"
   "$1" 3
   next history
@@ -86,6 +86,16 @@ lose_host() { # FAULT REPAIR
   next 'status --wait'
   prints '^host3:8081 +standby' "${block}"
   ((${#blocks[@]} == 0))
+}
+
+# A frozen nginx still accepts connections, so a check of its port would pass.
+freeze() {
+  local leader
+  soon_prints '^host\d$' "${REQUEST}"
+  leader="$(<"${OUTPUT}")"
+  on "${leader}" systemctl kill --signal=STOP nginx
+  soon_prints "^(?!${leader})host\d$" "${REQUEST}"
+  prints 'command failed' './masterd history'
 }
 
 disconnect() { ip link set "port$1" nomaster; }
@@ -110,6 +120,8 @@ with_unit() {
   if has_nginx 1; then false; fi
   crash
   lose_host disconnect reconnect
+  freeze
+  is_healthy
 }
 
 with_command() {
@@ -127,6 +139,9 @@ with_command() {
 readme() {
   local leader
   open_page README.md
+  # tests/example runs the first block, and tests/shell/flink_example_test.ts the second.
+  next 'make run'
+  next start-cluster.sh
   copy_binary
   next '--unit nginx'
   run "${block}"

@@ -72,10 +72,13 @@ async function eventually(host: Host, commands: string): Promise<void> {
   await until(() => shell(host, commands), ({ code }) => code === 0, POLL);
 }
 
-/** The commands up to the start of the cluster, and those that use it. */
+/**
+ * The commands up to the start of the cluster, and those that use it. tests/packages/unit_recipes.sh
+ * runs those with `--unit`, which need systemd.
+ */
 async function readCommands(name: string): Promise<string[]> {
   const blocks = (await Deno.readTextFile(`${EXAMPLES}/${name}/README.md`)).split("```\n");
-  return blocks.find((block) => block.includes("./masterd init "))!
+  return blocks.find((block) => block.includes("./masterd init ") && !block.includes("--unit"))!
     .replace("host1 host2 host3", HOSTS.join(" "))
     // These hosts share the devices of the machine that runs the tests.
     .replace(" --watchdog", "")
