@@ -19,7 +19,7 @@ groups:
           severity: critical
         annotations:
           summary: "No master of {{ $labels.cluster }} leads"
-          description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/findings.md#no-leader"
+          description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/reference/findings.md#no-leader"
 
       # `for: 1m`, because a former leader that was killed is counted until the next scrape.
       - alert: MasterdSeveralLeaders
@@ -29,7 +29,7 @@ groups:
           severity: critical
         annotations:
           summary: "{{ $value }} masters of {{ $labels.cluster }} say that they lead"
-          description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/findings.md#rivals"
+          description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/reference/findings.md#rivals"
 
       # The label `severity` comes from the finding.
       - alert: MasterdFinding
@@ -37,7 +37,7 @@ groups:
         for: 5m
         annotations:
           summary: "{{ $labels.cluster }} has the finding {{ $labels.name }}"
-          description: "`masterd doctor` says what to do. See docs/findings.md#{{ $labels.name }}"
+          description: "`masterd doctor` says what to do. See docs/reference/findings.md#{{ $labels.name }}"
           # Each master serves the entry, so this links to one that answers. With HTTPS or a proxy, change the URL here.
           runbook_url: &finding_entry >-
             {{ with printf "up{job=%q,cluster=%q} == 1" $labels.job $labels.cluster | query -}}
@@ -63,7 +63,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.cluster }} changed its leader {{ $value | printf `%.0f` }} times in 15 minutes"
-          description: "`masterd history` tells what ended each leadership. See docs/findings.md#repeated-moves"
+          description: "`masterd history` tells what ended each leadership. See docs/reference/findings.md#repeated-moves"
 
       # Clusters with a single master are excluded, because they never have a standby.
       - alert: MasterdStandbyMissing
@@ -82,7 +82,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.cluster }} has no standby"
-          description: "If the leader dies, nobody takes over: the other masters are down, or cannot reach ZooKeeper. See docs/findings.md#masters-missing"
+          description: "If the leader dies, nobody takes over: the other masters are down, or cannot reach ZooKeeper. See docs/reference/findings.md#masters-missing"
 
       - alert: MasterdMasterDown
         expr: up{job="masterd"} == 0
@@ -91,7 +91,7 @@ groups:
           severity: warning
         annotations:
           summary: "The master {{ $labels.instance }} does not answer"
-          description: "Its process is gone or frozen, or its host cannot be reached. See docs/findings.md#masters-missing"
+          description: "Its process is gone or frozen, or its host cannot be reached. See docs/reference/findings.md#masters-missing"
 
       - alert: MasterdStateDegraded
         expr: masterd_state_health{state="degraded"} == 1
@@ -100,7 +100,7 @@ groups:
           severity: warning
         annotations:
           summary: "The state of {{ $labels.cluster }} is degraded"
-          description: "Entries are broken, or the storage fails. The status of {{ $labels.instance }} names them; `masterd state fsck` looks through all. See docs/findings.md#state-degraded"
+          description: "Entries are broken, or the storage fails. The status of {{ $labels.instance }} names them; `masterd state fsck` looks through all. See docs/reference/findings.md#state-degraded"
 
       - alert: MasterdStorageFailing
         expr: increase(masterd_state_errors_total[15m]) > 0
@@ -108,7 +108,7 @@ groups:
           severity: warning
         annotations:
           summary: "The storage of {{ $labels.cluster }} failed"
-          description: "{{ $labels.instance }} could not read or write the storageDir; its log says what failed. See docs/findings.md#storage-failing"
+          description: "{{ $labels.instance }} could not read or write the storageDir; its log says what failed. See docs/reference/findings.md#storage-failing"
 
       - alert: MasterdCommandRestarting
         expr: increase(masterd_command_restarts_total[10m]) >= 3
@@ -116,7 +116,7 @@ groups:
           severity: warning
         annotations:
           summary: "The leader's command ends again and again on {{ $labels.instance }}"
-          description: "What it prints stands in the log directory, in masterd-jobmanager-...-command.log. See docs/findings.md#command-failing"
+          description: "What it prints stands in the log directory, in masterd-jobmanager-...-command.log. See docs/reference/findings.md#command-failing"
 
       # A leader that no other master can replace stays the leader. The range covers the short runs of its command.
       - alert: MasterdCommandFailing
@@ -127,7 +127,7 @@ groups:
           severity: critical
         annotations:
           summary: "The command of {{ $labels.cluster }} keeps failing"
-          description: "`masterd doctor` names the master and the cause. See docs/findings.md#{{ $labels.name }}"
+          description: "`masterd doctor` names the master and the cause. See docs/reference/findings.md#{{ $labels.name }}"
           runbook_url: *finding_entry
 
       - alert: MasterdCommandGivenUp
@@ -136,7 +136,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} gave leadership away because its command failed"
-          description: "It lets the other masters go first until its cool-down ends. See docs/findings.md#cooling-down"
+          description: "It lets the other masters go first until its cool-down ends. See docs/reference/findings.md#cooling-down"
 
       - alert: MasterdSessionSuspended
         expr: |
@@ -148,7 +148,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has no connection to ZooKeeper"
-          description: "A leader goes on until its lease ends; a standby cannot take over. See docs/findings.md#masters-disconnected"
+          description: "A leader goes on until its lease ends; a standby cannot take over. See docs/reference/findings.md#masters-disconnected"
 
       # A heartbeat must be acknowledged within a third of the session timeout, so a tenth is a warning sign. A short
       # burst affects the rate for five minutes, which does not trigger the alert.
@@ -183,7 +183,7 @@ groups:
           severity: critical
         annotations:
           summary: "A Flink job of {{ $labels.cluster }} has the finding {{ $labels.name }}"
-          description: "`masterd doctor` names the job and the cause. See docs/findings.md#{{ $labels.name }}"
+          description: "`masterd doctor` names the job and the cause. See docs/reference/findings.md#{{ $labels.name }}"
           runbook_url: *finding_entry
 
       - alert: MasterdFlinkCrashLoop
@@ -196,7 +196,7 @@ groups:
           severity: critical
         annotations:
           summary: "Flink daemons of {{ $labels.cluster }} keep crashing: {{ $labels.name }}"
-          description: "`masterd doctor` names the daemons and the root cause. See docs/findings.md#{{ $labels.name }}"
+          description: "`masterd doctor` names the daemons and the root cause. See docs/reference/findings.md#{{ $labels.name }}"
           runbook_url: *finding_entry
 
       - alert: MasterdFlinkCannotRecover
@@ -207,5 +207,5 @@ groups:
           severity: critical
         annotations:
           summary: "A JobManager of {{ $labels.cluster }} cannot take over the jobs: {{ $labels.name }}"
-          description: "`masterd doctor` names the JobManager and what it lacks. See docs/findings.md#{{ $labels.name }}"
+          description: "`masterd doctor` names the JobManager and what it lacks. See docs/reference/findings.md#{{ $labels.name }}"
           runbook_url: *finding_entry

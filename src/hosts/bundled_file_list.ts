@@ -33,11 +33,8 @@ import CONF_ZOO_CFG from "../../conf/zoo.cfg" with { type: "text" };
 import DOCS_README_MD from "../../docs/README.md" with { type: "text" };
 import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "text" };
 import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "text" };
-import DOCS_COMMANDS_MD from "../../docs/commands.md" with { type: "text" };
 import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
-import DOCS_DEVELOPMENT_MD from "../../docs/development.md" with { type: "text" };
 import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
-import DOCS_EMBEDDED_ZOOKEEPER_MD from "../../docs/embedded-zookeeper.md" with { type: "text" };
 import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
@@ -45,31 +42,50 @@ import DOCS_FINDINGS_MD from "../../docs/findings.md" with { type: "text" };
 import DOCS_FLINK_EXAMPLE_MD from "../../docs/flink-example.md" with { type: "text" };
 import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
 import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
-import DOCS_GLOSSARY_MD from "../../docs/glossary.md" with { type: "text" };
 import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
 import DOCS_HOOKS_MD from "../../docs/hooks.md" with { type: "text" };
 import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
 import DOCS_HOT_STANDBYS_MD from "../../docs/hot-standbys.md" with { type: "text" };
 import DOCS_HOW_IT_WORKS_MD from "../../docs/how-it-works.md" with { type: "text" };
-import DOCS_HTTP_API_MD from "../../docs/http-api.md" with { type: "text" };
 import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
 import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" with { type: "text" };
+import DOCS_INTERNALS_DEVELOPMENT_MD from "../../docs/internals/development.md" with { type: "text" };
 import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
 import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
 import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
 import DOCS_INTERNALS_SUPERVISION_MD from "../../docs/internals/supervision.md" with { type: "text" };
-import DOCS_KAFKA_MD from "../../docs/kafka.md" with { type: "text" };
 import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
-import DOCS_METRICS_MD from "../../docs/metrics.md" with { type: "text" };
 import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
 import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
 import DOCS_OPENAPI_YAML from "../../docs/openapi.yaml" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
 import DOCS_PACEMAKER_MD from "../../docs/pacemaker.md" with { type: "text" };
-import DOCS_PERFORMANCE_MD from "../../docs/performance.md" with { type: "text" };
 import DOCS_PROGRAM_CONTROL_MD from "../../docs/program-control.md" with { type: "text" };
 import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
+import DOCS_REFERENCE_BUILDING_MD from "../../docs/reference/building.md" with { type: "text" };
+import DOCS_REFERENCE_COMMANDS_MD from "../../docs/reference/commands.md" with { type: "text" };
+import DOCS_REFERENCE_CONFIGURATION_MD from "../../docs/reference/configuration.md" with { type: "text" };
+import DOCS_REFERENCE_DAEMON_UNITS_MD from "../../docs/reference/daemon-units.md" with { type: "text" };
+import DOCS_REFERENCE_DEPLOYMENT_MD from "../../docs/reference/deployment.md" with { type: "text" };
+import DOCS_REFERENCE_EARLIER_RELEASES_MD from "../../docs/reference/earlier-releases.md" with { type: "text" };
+import DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD from "../../docs/reference/embedded-zookeeper.md" with { type: "text" };
+import DOCS_REFERENCE_FINDINGS_MD from "../../docs/reference/findings.md" with { type: "text" };
+import DOCS_REFERENCE_FLINK_MD from "../../docs/reference/flink.md" with { type: "text" };
+import DOCS_REFERENCE_GLOSSARY_MD from "../../docs/reference/glossary.md" with { type: "text" };
+import DOCS_REFERENCE_HTTP_API_MD from "../../docs/reference/http-api.md" with { type: "text" };
+import DOCS_REFERENCE_METRICS_MD from "../../docs/reference/metrics.md" with { type: "text" };
+import DOCS_REFERENCE_MOVES_MD from "../../docs/reference/moves.md" with { type: "text" };
+import DOCS_REFERENCE_NOTIFICATIONS_MD from "../../docs/reference/notifications.md" with { type: "text" };
+import DOCS_REFERENCE_PERFORMANCE_MD from "../../docs/reference/performance.md" with { type: "text" };
+import DOCS_REFERENCE_PROCESSES_MD from "../../docs/reference/processes.md" with { type: "text" };
+import DOCS_REFERENCE_PROGRAM_UNITS_MD from "../../docs/reference/program-units.md" with { type: "text" };
+import DOCS_REFERENCE_RELOAD_MD from "../../docs/reference/reload.md" with { type: "text" };
+import DOCS_REFERENCE_REPORTS_MD from "../../docs/reference/reports.md" with { type: "text" };
+import DOCS_REFERENCE_SAVED_FILES_MD from "../../docs/reference/saved-files.md" with { type: "text" };
+import DOCS_REFERENCE_STORAGE_MD from "../../docs/reference/storage.md" with { type: "text" };
+import DOCS_REFERENCE_ZOO_CFG_MD from "../../docs/reference/zoo-cfg.md" with { type: "text" };
+import DOCS_REFERENCE_ZOOKEEPER_LOGINS_MD from "../../docs/reference/zookeeper-logins.md" with { type: "text" };
 import DOCS_RUN_MD from "../../docs/run.md" with { type: "text" };
 import DOCS_SECURE_STORAGE_MD from "../../docs/secure-storage.md" with { type: "text" };
 import DOCS_SECURE_ZOOKEEPER_MD from "../../docs/secure-zookeeper.md" with { type: "text" };
@@ -166,11 +182,8 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/README.md": DOCS_README_MD,
   "docs/access-control.md": DOCS_ACCESS_CONTROL_MD,
   "docs/client-access.md": DOCS_CLIENT_ACCESS_MD,
-  "docs/commands.md": DOCS_COMMANDS_MD,
   "docs/configuration.md": DOCS_CONFIGURATION_MD,
-  "docs/development.md": DOCS_DEVELOPMENT_MD,
   "docs/disks.md": DOCS_DISKS_MD,
-  "docs/embedded-zookeeper.md": DOCS_EMBEDDED_ZOOKEEPER_MD,
   "docs/failover.md": DOCS_FAILOVER_MD,
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
   "docs/files.md": DOCS_FILES_MD,
@@ -178,31 +191,50 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/flink-example.md": DOCS_FLINK_EXAMPLE_MD,
   "docs/flink-jobs.md": DOCS_FLINK_JOBS_MD,
   "docs/flink.md": DOCS_FLINK_MD,
-  "docs/glossary.md": DOCS_GLOSSARY_MD,
   "docs/guarantees.md": DOCS_GUARANTEES_MD,
   "docs/hooks.md": DOCS_HOOKS_MD,
   "docs/host-check.md": DOCS_HOST_CHECK_MD,
   "docs/hot-standbys.md": DOCS_HOT_STANDBYS_MD,
   "docs/how-it-works.md": DOCS_HOW_IT_WORKS_MD,
-  "docs/http-api.md": DOCS_HTTP_API_MD,
   "docs/https.md": DOCS_HTTPS_MD,
   "docs/installation.md": DOCS_INSTALLATION_MD,
   "docs/internals/deployment.md": DOCS_INTERNALS_DEPLOYMENT_MD,
+  "docs/internals/development.md": DOCS_INTERNALS_DEVELOPMENT_MD,
   "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
   "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
   "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
   "docs/internals/supervision.md": DOCS_INTERNALS_SUPERVISION_MD,
-  "docs/kafka.md": DOCS_KAFKA_MD,
   "docs/keepalived.md": DOCS_KEEPALIVED_MD,
-  "docs/metrics.md": DOCS_METRICS_MD,
   "docs/monitoring.md": DOCS_MONITORING_MD,
   "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
   "docs/openapi.yaml": DOCS_OPENAPI_YAML,
   "docs/operations.md": DOCS_OPERATIONS_MD,
   "docs/pacemaker.md": DOCS_PACEMAKER_MD,
-  "docs/performance.md": DOCS_PERFORMANCE_MD,
   "docs/program-control.md": DOCS_PROGRAM_CONTROL_MD,
   "docs/program.md": DOCS_PROGRAM_MD,
+  "docs/reference/building.md": DOCS_REFERENCE_BUILDING_MD,
+  "docs/reference/commands.md": DOCS_REFERENCE_COMMANDS_MD,
+  "docs/reference/configuration.md": DOCS_REFERENCE_CONFIGURATION_MD,
+  "docs/reference/daemon-units.md": DOCS_REFERENCE_DAEMON_UNITS_MD,
+  "docs/reference/deployment.md": DOCS_REFERENCE_DEPLOYMENT_MD,
+  "docs/reference/earlier-releases.md": DOCS_REFERENCE_EARLIER_RELEASES_MD,
+  "docs/reference/embedded-zookeeper.md": DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD,
+  "docs/reference/findings.md": DOCS_REFERENCE_FINDINGS_MD,
+  "docs/reference/flink.md": DOCS_REFERENCE_FLINK_MD,
+  "docs/reference/glossary.md": DOCS_REFERENCE_GLOSSARY_MD,
+  "docs/reference/http-api.md": DOCS_REFERENCE_HTTP_API_MD,
+  "docs/reference/metrics.md": DOCS_REFERENCE_METRICS_MD,
+  "docs/reference/moves.md": DOCS_REFERENCE_MOVES_MD,
+  "docs/reference/notifications.md": DOCS_REFERENCE_NOTIFICATIONS_MD,
+  "docs/reference/performance.md": DOCS_REFERENCE_PERFORMANCE_MD,
+  "docs/reference/processes.md": DOCS_REFERENCE_PROCESSES_MD,
+  "docs/reference/program-units.md": DOCS_REFERENCE_PROGRAM_UNITS_MD,
+  "docs/reference/reload.md": DOCS_REFERENCE_RELOAD_MD,
+  "docs/reference/reports.md": DOCS_REFERENCE_REPORTS_MD,
+  "docs/reference/saved-files.md": DOCS_REFERENCE_SAVED_FILES_MD,
+  "docs/reference/storage.md": DOCS_REFERENCE_STORAGE_MD,
+  "docs/reference/zoo-cfg.md": DOCS_REFERENCE_ZOO_CFG_MD,
+  "docs/reference/zookeeper-logins.md": DOCS_REFERENCE_ZOOKEEPER_LOGINS_MD,
   "docs/run.md": DOCS_RUN_MD,
   "docs/secure-storage.md": DOCS_SECURE_STORAGE_MD,
   "docs/secure-zookeeper.md": DOCS_SECURE_ZOOKEEPER_MD,

@@ -17,7 +17,8 @@ const COPIED = [
   "conf",
   "src",
   "tools",
-  "types"];
+  "types",
+];
 const FILES = { text: "conf/masters", yaml: "conf/flink-conf.yaml", ini: "conf/zoo.cfg" };
 const DENO_DIR = Deno.env.get("DENO_DIR") ?? `${ROOT}.cache/deno`;
 const PORTS = /\b(2181|8081|8082)\b/g;

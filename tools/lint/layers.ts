@@ -62,7 +62,9 @@ export function importProblem(file: string, specifier: string): string | undefin
   if (target === undefined) return packageProblem(layer, specifier);
   const isBundledFile = /^((bin|conf|docs|examples|third_party)\/|LICENSE$)/.test(target);
   if (isBundledFile && path === "src/hosts/bundled_file_list.ts") return undefined;
-  if (target === "docs/findings.md" && path === "src/api/finding_entries.ts") return undefined;
+  if (target === "docs/reference/findings.md" && path === "src/api/finding_entries.ts") {
+    return undefined;
+  }
   const targetLayer = layerOf(target) ?? target;
   if ((LEVELS.get(targetLayer) ?? Infinity) <= level) return undefined;
   return `Layer ${layer} may not import ${targetLayer}, which is not below it`;

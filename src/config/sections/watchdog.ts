@@ -17,7 +17,7 @@ export const KEYS = {
   }),
   watchdogTimeout: defineKey("masterd.jobmanager.watchdog-timeout", parseSeconds, {
     description:
-      "Timeout of the watchdog. It must outlast the cleanup after a crash, and is reserved twice in the lease. Default: 3 s, plus after-stop-timeout if there is that hook.",
+      "Timeout of the watchdog. It must outlast the cleanup after a crash, and is reserved twice in the lease. Default: 3 s, plus after-stop-timeout if there is that hook or a program unit.",
   }),
 };
 

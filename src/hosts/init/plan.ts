@@ -86,7 +86,7 @@ function planFiles(
   const webPort = given.has(KEYS.restPort.name) ? undefined : WEB_PORT;
   return {
     "flink-conf.yaml": text([
-      "# docs/configuration.md describes all keys. `masterd check-config` prints their values.",
+      "# docs/reference/configuration.md describes all keys. `masterd check-config` prints their values.",
       ...timing === USUAL_TIMING ? [] : [TIMING_NOTE],
       ...keepsDefaults(request) ? [] : [FAILOVER_NOTE],
       ...[...settings].map(([key, value]) => `${key}: ${yamlValue(value)}`),

@@ -22,7 +22,7 @@ tests:
           - exp_labels: { job: masterd, cluster: a, name: paused, severity: warning }
             exp_annotations:
               summary: a has the finding paused
-              description: "`masterd doctor` says what to do. See docs/findings.md#paused"
+              description: "`masterd doctor` says what to do. See docs/reference/findings.md#paused"
               runbook_url: http://a2:8081/findings/paused
 
   - name: lasting problems of Flink, but not the restart of a job in a failover
@@ -44,7 +44,7 @@ tests:
           - exp_labels: { job: masterd, cluster: a, name: checkpoints-failing, severity: critical }
             exp_annotations:
               summary: "A Flink job of a has the finding checkpoints-failing"
-              description: "`masterd doctor` names the job and the cause. See docs/findings.md#checkpoints-failing"
+              description: "`masterd doctor` names the job and the cause. See docs/reference/findings.md#checkpoints-failing"
               runbook_url: http://a2:8081/findings/checkpoints-failing
       - eval_time: 3m
         alertname: MasterdFlinkCrashLoop
@@ -57,7 +57,7 @@ tests:
             }
             exp_annotations:
               summary: "Flink daemons of a keep crashing: taskmanagers-crashing"
-              description: "`masterd doctor` names the daemons and the root cause. See docs/findings.md#taskmanagers-crashing"
+              description: "`masterd doctor` names the daemons and the root cause. See docs/reference/findings.md#taskmanagers-crashing"
               runbook_url: http://a2:8081/findings/taskmanagers-crashing
       - eval_time: 3m
         alertname: MasterdFlinkCannotRecover
@@ -65,7 +65,7 @@ tests:
           - exp_labels: { job: masterd, cluster: a, name: recovery-failed, severity: critical }
             exp_annotations:
               summary: "A JobManager of a cannot take over the jobs: recovery-failed"
-              description: "`masterd doctor` names the JobManager and what it lacks. See docs/findings.md#recovery-failed"
+              description: "`masterd doctor` names the JobManager and what it lacks. See docs/reference/findings.md#recovery-failed"
               runbook_url: http://a2:8081/findings/recovery-failed
 
   - name: a Flink application that has ended needs no leader
@@ -162,7 +162,7 @@ tests:
           - exp_labels: { severity: critical, job: masterd, cluster: a }
             exp_annotations:
               summary: "No master of a leads"
-              description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/findings.md#no-leader"
+              description: "Nothing runs that only a leader may run. `masterd doctor` says why nobody leads. See docs/reference/findings.md#no-leader"
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
@@ -221,7 +221,7 @@ tests:
           - exp_labels: { severity: critical, job: masterd, cluster: a }
             exp_annotations:
               summary: "2 masters of a say that they lead"
-              description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/findings.md#rivals"
+              description: "Either two clusters share this label, or the masters do not use the same ZooKeeper root and cluster-id. See docs/reference/findings.md#rivals"
     promql_expr_test:
       - expr: ALERTS{alertstate="firing"}
         eval_time: 5m
@@ -288,7 +288,7 @@ tests:
           - exp_labels: { severity: warning, job: masterd, cluster: a }
             exp_annotations:
               summary: "a changed its leader 4 times in 15 minutes"
-              description: "`masterd history` tells what ended each leadership. See docs/findings.md#repeated-moves"
+              description: "`masterd history` tells what ended each leadership. See docs/reference/findings.md#repeated-moves"
     promql_expr_test:
       - expr: count by (alertname, cluster) (last_over_time(ALERTS{alertstate="firing"}[30m]))
         eval_time: 30m

@@ -51,9 +51,9 @@ Deno.test("systemd-analyze verify accepts every unit", async () => {
   }
 });
 
-Deno.test("systemd-analyze verify accepts the unit in docs/kafka.md", async () => {
+Deno.test("systemd-analyze verify accepts Kafka's unit in docs/run.md", async () => {
   await using units = await installedUnits();
-  const text = await Deno.readTextFile(new URL("../../../docs/kafka.md", import.meta.url));
+  const text = await Deno.readTextFile(new URL("../../../docs/run.md", import.meta.url));
   const [, unit, name] = /```ini\n(# \S+\/(\S+\.service)\n.*?)```/s.exec(text)!;
   // The only program that exists here is masterd.
   const installed = unit!.replaceAll("/opt/masterd", units.path("opt"));

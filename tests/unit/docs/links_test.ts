@@ -39,25 +39,45 @@ Deno.test("every link in the manual exists in the project", async () => {
 
 Deno.test("the links in findings and alerts of released versions still work", async () => {
   const released = [
+    "access-control.md",
+    "configuration.md",
     "failsafe.md#a-lone-survivor",
     "failsafe.md#when-an-operator-is-needed",
     "files.md#changes-that-were-left-behind",
     "files.md#when-saves-fail",
+    "findings.md#command-failing",
+    "findings.md#no-leader",
+    "flink-jobs.md",
+    "flink.md",
+    "hooks.md#when-after-stop-fails",
+    "host-check.md",
+    "hot-standbys.md",
+    "https.md",
     "monitoring.md#findings",
     "monitoring.md#the-next-start",
     "monitoring.md#trouble-on-a-host",
+    "notifications.md",
     "operations.md#a-misspelled-key",
     "operations.md#drift",
     "operations.md#replace-a-host",
+    "program-control.md#validation",
     "program.md#start-health-and-restart",
     "program.md#validation",
     "program.md#when-after-stop-fails",
+    "secure-storage.md",
     "secure-zookeeper.md#errors",
     "several-hosts.md#failover-time",
+    "state.md",
     "systemd.md#retire-a-service",
     "systemd.md#units-and-the-configuration",
+    "troubleshooting.md#a-key-is-misspelled",
     "troubleshooting.md#there-is-no-leader",
     "troubleshooting.md#zookeeper-has-lost-all-data",
+    "units.md",
+    "upgrade.md",
+    "virtual-ip.md",
+    "who-leads.md",
+    "zookeeper-servers.md",
   ];
   const faults = await Promise.all(released.map((link) => fault(new URL("docs/", ROOT), link)));
   assert.deepEqual(faults.filter(Boolean), []);
@@ -65,7 +85,9 @@ Deno.test("the links in findings and alerts of released versions still work", as
 
 Deno.test("docs/README.md links to every page of the manual", async () => {
   const pages = await readPages();
-  const listed = ["README.md", ...links(pages.get("docs/README.md")!)].map((link) =>
+  // These only lead released links to the reference.
+  const redirects = ["configuration.md", "findings.md"];
+  const listed = ["README.md", ...redirects, ...links(pages.get("docs/README.md")!)].map((link) =>
     `docs/${link}`
   );
   const missing = pages.keys().filter((path) => path.startsWith("docs/") && !listed.includes(path));

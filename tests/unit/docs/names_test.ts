@@ -68,8 +68,8 @@ Deno.test("every command, option, key and script in the manual exists", async ()
   assert.deepEqual(unknown, []);
 });
 
-Deno.test("docs/commands.md lists every command", async () => {
-  const code = codeOf((await readPages()).get("docs/commands.md")!);
+Deno.test("docs/reference/commands.md lists every command", async () => {
+  const code = codeOf((await readPages()).get("docs/reference/commands.md")!);
   assert.deepEqual(Object.keys(LISTED_COMMANDS).filter((name) => !code.includes(name)), []);
 });
 

@@ -265,7 +265,7 @@ Deno.test("openapi.yaml matches the answers of the state API", async () => {
   await compare(`DELETE ${STATE}/a`, 412, { operation: `DELETE ${entry}` });
 });
 
-Deno.test("the examples of docs/http-api.md match openapi.yaml", () => {
+Deno.test("the examples of docs/reference/http-api.md match openapi.yaml", () => {
   for (const [name, { operationId, requestBody, responses }] of operations()) {
     const example = EXAMPLES[String(operationId)];
     if (example === null) continue;

@@ -9,7 +9,9 @@ async function namesIn(directory: string): Promise<string[]> {
 export async function readPages(): Promise<Map<string, string>> {
   const paths = [
     ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
+    "bench/README.md",
     ...await namesIn("docs"),
+    ...await namesIn("docs/reference"),
     ...await namesIn("docs/internals"),
     ...(await Promise.all((await namesIn("examples")).map(namesIn))).flat(),
   ].filter((path) => path.endsWith(".md"));

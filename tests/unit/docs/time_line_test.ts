@@ -8,7 +8,7 @@ import { ROOT } from "./pages.ts";
 
 const PAGE = await Deno.readTextFile(new URL("docs/how-it-works.md", ROOT));
 /** The times above each picture, in milliseconds. */
-const [DEFAULT_AXIS, WATCHDOG_AXIS] = [...PAGE.matchAll(/^ +0 +([\d. ]+)\nsession /gm)]
+const [UNIT_AXIS, COMMAND_AXIS, WATCHDOG_AXIS] = [...PAGE.matchAll(/^ +0 +([\d. ]+)\nsession /gm)]
   .map(([, times]) => times!.split(/ +/).map((time) => Math.round(Number(time) * 1000)));
 
 /** The times of SIGTERM and SIGKILL. */
@@ -22,18 +22,24 @@ function assertFigures(msAfterPhrase: Record<string, number>): void {
   assert.deepEqual(expected.filter((phrase) => !text.includes(phrase)), []);
 }
 
-Deno.test("the first time line has the defaults of init", () => {
-  const timing = planTiming(new Map());
+Deno.test("the first time line has the timing of init with a unit", () => {
+  const timing = planTiming(new Map([[KEYS.jobmanagerUnits.name, "nginx"]]));
   const { heldMs, marginMs, beatIntervalMs } = leaseBudget(timing);
-  assert.deepEqual(DEFAULT_AXIS, [...signalTimes(timing), timing.sessionTimeoutMs]);
+  assert.deepEqual(UNIT_AXIS, [timing.toleratedMs, heldMs, timing.sessionTimeoutMs]);
   assertFigures({
     "the session timeout is": timing.sessionTimeoutMs,
     "margin of": marginMs,
     "intervals of": beatIntervalMs,
     "That leaves": heldMs,
-    "The last": timing.stopGraceMs!,
+
     "a stall of about": Math.floor(timing.toleratedMs / 100) * 100,
   });
+});
+
+Deno.test("the second time line has the timing of init with a command", () => {
+  const timing = planTiming(new Map());
+  assert.deepEqual(COMMAND_AXIS, [...signalTimes(timing), timing.sessionTimeoutMs]);
+  assertFigures({ "so `init` chooses": timing.sessionTimeoutMs });
 });
 
 Deno.test("the README has the failover times of init", async () => {
@@ -48,7 +54,7 @@ Deno.test("the README has the failover times of init", async () => {
   );
 });
 
-Deno.test("the second time line has the timing of init with a hook and a watchdog", () => {
+Deno.test("the third time line has the timing of init with a hook and a watchdog", () => {
   const timing = planTiming(
     new Map([[KEYS.jobmanagerAfterStop.name, "true"], [KEYS.watchdog.name, "/dev/watchdog"]]),
   );

@@ -1,5 +1,5 @@
 /**
- * Generates the entries of docs/findings.md. Names and severities come from the rules, and the text from findings.yaml.
+ * Generates the entries of docs/reference/findings.md. Names and severities come from the rules, and the text from findings.yaml.
  * @module
  */
 import * as v from "valibot";
@@ -15,7 +15,7 @@ const SECTIONS = v.record(TEXT, v.record(TEXT, v.strictObject({ meaning: TEXT, r
 
 export const ALL_RULES: readonly Rule<never>[] = [...RULES, ...FLINK_RULES, APPLICATION_ENDED];
 
-/** Describes all findings in Markdown. Throws unless the rules and the entries have the same names. */
+/** Describes all findings in Markdown; links in the entries start at docs. Throws unless the rules and the entries have the same names. */
 export function findingReference(rules: readonly Rule<never>[] = ALL_RULES): string {
   const sections = v.parse(SECTIONS, parse(catalog));
   const rulesByName = Map.groupBy(rules, ({ name }) => name);
@@ -34,7 +34,15 @@ export function findingReference(rules: readonly Rule<never>[] = ALL_RULES): str
       meaning,
       `What to do: ${remedy}`,
     ]),
-  ]).join("\n\n");
+  ]).join("\n\n").replaceAll("](", "](../");
+}
+
+/** An anchor for each finding, with a link to its entry. Released alerts link to docs/findings.md. */
+export function findingLinks(): string {
+  const names = [...new Set(ALL_RULES.map(({ name }) => name))].sort();
+  return names.map((name) => `<a id="${name}"></a>[${name}](reference/findings.md#${name})`).join(
+    ", ",
+  );
 }
 
 function severityLine(rules: readonly Rule<never>[]): string {

@@ -1,5 +1,5 @@
 # The meaning and the remedy of each finding, in Markdown, by section. `make manual` combines them with the rules into
-# docs/findings.md, and fails if a rule has no entry. Masters serve single entries, so each must be complete by itself.
+# docs/reference/findings.md, and fails if a rule has no entry. Masters serve single entries, so each must be complete by itself.
 
 Program and addresses:
   command-failing:

@@ -49,7 +49,7 @@ function referenceLines(): string[] {
     ...FILES.flatMap(([path, meaning]) => [".TP", `.I ${plain(path)}`, plain(meaning)]),
     ".SH SEE ALSO",
     "README.md and the docs directory of the installation;",
-    "docs/configuration.md describes all configuration keys, and docs/findings.md all findings.",
+    "docs/reference/configuration.md describes all configuration keys, and docs/reference/findings.md all findings.",
   ];
 }
 

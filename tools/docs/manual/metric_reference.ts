@@ -1,5 +1,5 @@
 /**
- * Generates the lists of docs/metrics.md from the registries that masters and Flink's supervisors serve.
+ * Generates the lists of docs/reference/metrics.md from the registries that masters and Flink's supervisors serve.
  * @module
  */
 import assert from "node:assert/strict";

@@ -1,4 +1,4 @@
-# An example for each operation of openapi.yaml, for docs/http-api.md. A test compares them with the schemas. They are
+# An example for each operation of openapi.yaml, for docs/reference/http-api.md. A test compares them with the schemas. They are
 # not part of openapi.yaml, because every master keeps that file in memory.
 
 leader:

@@ -1,5 +1,5 @@
 /**
- * Generates the routes of docs/http-api.md from openapi.yaml and route_examples.yaml.
+ * Generates the routes of docs/reference/http-api.md from openapi.yaml and route_examples.yaml.
  * @module
  */
 import { parse } from "yaml";
