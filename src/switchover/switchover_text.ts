@@ -51,7 +51,7 @@ function quote(label: string, lines: readonly string[] = []): string {
 function killWarning({ wasKilled, hasUnits }: { wasKilled?: boolean; hasUnits?: boolean }): string {
   if (!wasKilled) return "";
   return hasUnits
-    ? "; warning: a unit did not stop in time and was killed; the log of the old leader names it"
+    ? "; warning: a program unit did not stop in time and was killed; the log of the old leader names it"
     : "; warning: the old command did not stop within masterd.jobmanager.stop-timeout and was killed";
 }
 

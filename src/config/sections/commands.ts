@@ -31,7 +31,7 @@ export const KEYS = {
   shutdownTimeout: defineKey("cluster.services.shutdown-timeout", parsePositiveDuration, {
     default: "30 s",
     description:
-      "Graceful shutdown timeout. Unless it is set, the stop timeout of the command is added, and the time that units take to stop.",
+      "Graceful shutdown timeout. Unless it is set, the stop timeout of the command is added, and the time that program units take to stop.",
   }),
 };
 

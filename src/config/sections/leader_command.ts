@@ -60,7 +60,7 @@ export const KEYS = {
   jobmanagerReadyTimeout: defineKey("masterd.jobmanager.ready-timeout", parsePositiveDuration, {
     default: "60 s",
     description:
-      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master could serve. With units, it limits the health check after their start, and if it is set, also the start of each unit.",
+      "Startup timeout of the leader's command. A leader whose command is not ready by then gives up leadership, if another master could serve. With program units, it limits the health check after their start, and if it is set, also the start of each unit.",
   }),
   jobmanagerHealthInterval: defineKey("masterd.jobmanager.health-interval", parsePositiveDuration, {
     default: "5 s",
@@ -81,7 +81,7 @@ export const KEYS = {
   }),
   jobmanagerStopTimeout: defineKey("masterd.jobmanager.stop-timeout", parseDelay, {
     description:
-      "Time between the stop signal and SIGKILL in a planned stop of the leader's command. With units, it limits the stop of each. Default: stop-grace if that is set, otherwise 90 s; with units, the limit of each unit, and 90 s for their release.",
+      "Time between the stop signal and SIGKILL in a planned stop of the leader's command. With program units, it limits the stop of each. Default: stop-grace if that is set, otherwise 90 s; with program units, the limit of each unit, and 90 s for their release.",
   }),
   jobmanagerUnreachableStopTimeout: defineKey(
     "masterd.jobmanager.unreachable-stop-timeout",
@@ -130,7 +130,7 @@ export const KEYS = {
     {
       default: "2 s",
       description:
-        "Timeout of the after-stop hook, and of the cleanup of units. This time is reserved in the lease.",
+        "Timeout of the after-stop hook, and of the cleanup of program units. This time is reserved in the lease.",
     },
   ),
   jobmanagerRestartDelay: defineKey("masterd.jobmanager.restart-delay", parsePositiveDuration, {
@@ -296,7 +296,7 @@ function resolveUnits(resolver: SettingResolver, standby: "cold" | "hot"): strin
     refuse(KEYS.jobmanagerCommand, "remove one of the two");
   }
   if (resolver.isSet(KEYS.jobmanagerUser)) {
-    refuse(KEYS.jobmanagerUser, "set User= in the units instead");
+    refuse(KEYS.jobmanagerUser, "set User= in the program units instead");
   }
   if (resolver.isSet(KEYS.jobmanagerZookeeperPort)) {
     refuse(KEYS.jobmanagerZookeeperPort, "remove it");

@@ -92,7 +92,7 @@ function renderLeader(leader, own, { cluster, lease, nowMs, atMs, isCurrent }) {
       ["Epoch", leader.epoch ?? "none: this leader is not masterd"],
       ["Service", leader.serviceAddress ?? null],
       ["Virtual IP", cluster.virtualIps?.join(", ") ?? null],
-      ["Units", describeUnits({ units: cluster.units, ...own })],
+      ["Program units", describeUnits({ units: cluster.units, ...own })],
       ["Program", cluster.units ? null : cluster.program ?? null],
       ["Command", cluster.units ? null : describeCommand(cluster.command)],
       ["Memory", describeMemory(cluster.command)],
@@ -128,7 +128,7 @@ function renderMaster(master, { ahead, nowMs, isCurrent }) {
       // Masters in the queue are standbys.
       ["Role", !isRegistered || role === "standby" ? null : role],
       ["Reason", maintenance?.reason ?? null],
-      ["Units", describeUnits(master)],
+      ["Program units", describeUnits(master)],
       ...factsOf(master, nowMs),
     ]),
   );

@@ -110,7 +110,7 @@ export function sandboxHint(status: MasterStatus, check: "ready" | "host"): stri
   const error = check === "ready" ? status.command?.checkError : status.hostCheck?.error;
   return error !== undefined && status.hidesProcesses && status.execChecks?.[check]
     ? ". Its sandbox hides the processes of other users from pidof, pgrep and ps: check a port " +
-      "instead, or set ProtectProc=default in its unit and mount /proc without hidepid"
+      "instead, or set ProtectProc=default in its daemon unit and mount /proc without hidepid"
     : "";
 }
 

@@ -38,7 +38,7 @@ export const MASTER_RULES: readonly Rule[] = [
     // Not `ok`: scripts that wait for this service must not take it for running.
     severity: "warning",
     when: ({ election, masters }) => election.isRetired && masters.every(isAway) || undefined,
-    sentence: () => "The service is retired: it was stopped, and its units were removed",
+    sentence: () => "The service is retired: it was stopped, and its daemon units were removed",
     advice: () => "Nothing, if that is intended. To use it again, run `masterd start-cluster`",
     explains: [
       ...["no-masters", "no-lines", "masters-missing", "no-leader", "paused-without-leader"],
@@ -102,7 +102,7 @@ export const MASTER_RULES: readonly Rule[] = [
     when: (snapshot) => some(failing(snapshot)),
     sentence: (masters) =>
       masters[0]!.status.units
-        ? `The units fail on ${unitFailures(masters)}`
+        ? `The program units fail on ${unitFailures(masters)}`
         : `The leader's command fails on ${listed(masters.map(failure))}`,
     advice: ([first]) => commandAdvice(first!),
     explains: ["cooling-down", "no-leader", "remarks"],

@@ -17,7 +17,7 @@ export const RESTART_WOULD_FAIL: Rule = rule({
   advice: () =>
     "Correct or renew that file, and let the master read it (or masterd.jobmanager.user, if the " +
     "program needs it); the master notices that by itself. Do not restart it before, unless the " +
-    "file needs a group or a setting of its unit that was added after its start",
+    "file needs a group or a setting of its daemon unit that was added after its start",
 });
 
 /** Tolerated, because a restart of the masters does not need it, and an upgrade may be the repair. */

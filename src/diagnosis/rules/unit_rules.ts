@@ -9,7 +9,7 @@ export const UNIT_OUTDATED: Rule = rule({
   isTolerated: true,
   when: (snapshot) => some(answering(snapshot).filter(({ status }) => status.hasOutdatedUnit)),
   sentence: (masters) =>
-    `The systemd unit of ${listed(masters.map(({ name }) => name))} has outdated settings: ` +
+    `The daemon unit of ${listed(masters.map(({ name }) => name))} has outdated settings: ` +
     "if the master hangs, the watchdog may leave its command running",
   advice: () =>
     "Run `masterd install-units`. In a copied unit or a drop-in file, set " +
@@ -29,13 +29,13 @@ export const UNIT_MISMATCH: Rule = rule({
   sentence: (units) => {
     const facts = [...Map.groupBy(units, ({ problems }) => problems.join(", and "))]
       .map(([problems, same]) => `the unit of ${listed(same.map(({ name }) => name))} ${problems}`);
-    return `A systemd unit does not fit the configuration: ${facts.join("; ")}`;
+    return `A daemon unit does not fit the configuration: ${facts.join("; ")}`;
   },
   advice: (units) =>
     `Run \`masterd install-units --local --restart\` on ${
       listed([...new Set(units.map(({ host }) => host))])
     }, one host at a time` +
     (units.some(({ isUserUnit }) => isUserUnit)
-      ? ". User units cannot have capabilities: for those, stop the cluster, remove its units, and install them as root"
+      ? ". User units cannot have capabilities: for those, stop the cluster, remove its daemon units, and install them as root"
       : ""),
 });

@@ -21,7 +21,7 @@ export function printStopWarnings(log: string, { kind, host, output }: DaemonSet
   if (log.includes(KILLED_MESSAGE)) {
     output.printError(
       log.includes(`${KILLED_MESSAGE} unit=`)
-        ? `[WARN] A unit on ${host} did not stop in time and was killed. The log of the master names it.`
+        ? `[WARN] A program unit on ${host} did not stop in time and was killed. The log of the master names it.`
         : `[WARN] The command of the ${kind} daemon did not stop within its stop-timeout and was killed.`,
     );
   }

@@ -220,7 +220,7 @@ function* checkApache(host: InspectedHost): Findings {
     if (!usesUnits || !hidden.includes(variable)) continue;
     yield error(
       "sandbox",
-      `the user masterd cannot read ${variable} in its unit, which hides /home, /root and /tmp`,
+      `the user masterd cannot read ${variable} in its daemon unit, which hides /home, /root and /tmp`,
       `copy it to ${PLACES[variable]}, run \`chmod -R a+rX ${PLACES[variable]}\`, ` +
         exportAdvice(variable, host),
     );

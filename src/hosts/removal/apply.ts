@@ -14,7 +14,7 @@ export interface RemovalResult {
   readonly problems: readonly string[];
 }
 
-const NOT_CLEARED = "It still has daemons or units.";
+const NOT_CLEARED = "It still has daemons or daemon units.";
 
 /** The hosts that answer and have the installation. Changes nothing, and throws if this host cannot update them. */
 export async function findReachable(removal: Removal, operation: Operation): Promise<Host[]> {

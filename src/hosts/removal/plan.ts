@@ -89,7 +89,7 @@ export function witnessNote({ host: { name }, server }: Removal): string[] {
     : [
       `Run masterd state export FILE and stop-cluster, and on ${name} remove-units --local.`,
       rename,
-      "Run masterd deploy-cluster. If you use units, run install-units --local on the new host.",
+      "Run masterd deploy-cluster. If you use daemon units, run install-units --local on the new host.",
       "Run masterd start-zookeeper-quorum, state import FILE, and start-cluster.",
     ];
   const condition = server.canBeReplaced

@@ -24,7 +24,7 @@ export interface StartStep extends LocalServer {
   readonly act: "describe" | "check" | "try" | "select";
   /** Set if `environment` may lack variables of the server. Those of its last start are used for them. */
   readonly isEnvironmentPartial?: boolean;
-  /** The directories that the sandbox of its unit hides. */
+  /** The directories that the sandbox of its daemon unit hides. */
   readonly hidden?: readonly string[];
   /** The content of the configuration directory, for a server whose unit gives it copies. */
   readonly files?: Record<string, string>;
@@ -94,7 +94,7 @@ async function check(start: NextStart, step: StartStep): Promise<void> {
   for (const path of await checkNextStart(start)) {
     if (step.files && path.startsWith(step.confDir)) continue;
     if (isHidden(path, step) || isHidden(await Deno.realPath(path), step)) {
-      throw new StartError(`The sandbox of its unit hides ${path}`);
+      throw new StartError(`The sandbox of its daemon unit hides ${path}`);
     }
   }
   if (start.apache === undefined) {
@@ -118,7 +118,7 @@ async function requireSwitchable(start: NextStart): Promise<void> {
   if (start.apache.origin === "home") {
     throw new StartError(
       `ZOOKEEPER_HOME=${start.environment.ZOOKEEPER_HOME} selects its ZooKeeper: remove that variable from the ` +
-        "login profile, and from the unit or its .env file",
+        "login profile, and from the daemon unit or its .env file",
     );
   }
   if (await findServerData(start.zooCfg, start) === undefined) {

@@ -77,7 +77,7 @@ export async function requireUnits(
   const { exitCode, pending } = await changeUnits(["install-units", ...options], operation);
   if (exitCode === 0) return pending;
   throw new OperationError(
-    "No daemon was started or stopped, because not all hosts have their units. Fix that, and repeat the command.",
+    "No daemon was started or stopped, because not all hosts have their daemon units. Fix that, and repeat the command.",
     { exitCode },
   );
 }
@@ -86,7 +86,9 @@ export async function requireUnits(
 export async function completeUnits(operation: UnitOperation): Promise<void> {
   const options = installOptions(await findUnits(operation.installation));
   if (options && (await changeUnits(["install-units", ...options], operation)).exitCode !== 0) {
-    operation.output.printError("[WARN] The units of these hosts may be missing or outdated.");
+    operation.output.printError(
+      "[WARN] The daemon units of these hosts may be missing or outdated.",
+    );
   }
 }
 

@@ -7,7 +7,8 @@ import { inCluster, type Installation } from "../installation.ts";
 import { JAR_LIST, JARS_DIRECTORY } from "../../zookeeper_daemon/shipped_jars.ts";
 import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
 
-const REFUSAL = "[ERROR] That version has no install-units, so it cannot control the units of " +
+const REFUSAL =
+  "[ERROR] That version has no install-units, so it cannot control the daemon units of " +
   "this host. Run masterd stop-cluster, masterd stop-zookeeper-quorum if ZooKeeper has units, " +
   "masterd remove-units and masterd start-cluster; then repeat this command.";
 
@@ -38,7 +39,8 @@ done`;
 const STOP_REFUSAL = "[ERROR] The program is stopped, and that version would start it. " +
   "Run masterd program start first.";
 
-const PARTIAL_STOP_REFUSAL = "[ERROR] Some units are stopped, and that version would stop all. " +
+const PARTIAL_STOP_REFUSAL =
+  "[ERROR] Some program units are stopped, and that version would stop all. " +
   "Run masterd program start or masterd program stop first.";
 
 /** A step of a deployment that fails if the version in `directory` ignores `masterd program stop`. */

@@ -143,7 +143,7 @@ export async function removeUnits(
         busy.map(({ name }) => name).join(" "),
     );
   }
-  if (units.length === 0) return output.print(`No units to remove on ${host}.`);
+  if (units.length === 0) return output.print(`No daemon units to remove on ${host}.`);
   const kept = keepsServers ? units.filter(({ kind }) => kind === "zookeeper") : running;
   for (const unit of units) {
     if (kept.includes(unit)) output.print(`Keeping ${unit.name} on ${host}.`);
@@ -187,7 +187,7 @@ async function runsWithoutUnit({ kind, name }: UnitNeeds, settings: Settings): P
   if (daemon === undefined) return false;
   if (!(await findProcesses(["-D"])).some(({ pid }) => pid === daemon.pid)) return true;
   throw new OperationError(
-    `The ${kind} daemon (pid: ${daemon.pid}) was started with -D or -z, which units do not have. ` +
+    `The ${kind} daemon (pid: ${daemon.pid}) was started with -D or -z, which daemon units do not have. ` +
       "Write these settings into the configuration, and run masterd rolling-restart first.",
   );
 }

@@ -22,7 +22,7 @@ Program and addresses:
       anyway, which risks a second mount and the loss of unsaved files.
   unit-on-standby:
     meaning: >-
-      A [listed unit](units.md), or one that depends on it, is active on a host whose master has
+      A [program unit](units.md), or one that depends on it, is active on a host whose master has
       not started it, for example after `mount`. Two hosts may be using the same data. Only a
       listed unit stops rolling restarts and upgrades.
     remedy: Stop the unit on that host with `systemctl stop`, and check the data.
@@ -42,13 +42,13 @@ Program and addresses:
       Wait. If it lasts, read `journalctl -u UNIT` on the leader.
   unit-escaped:
     meaning: >-
-      The main process of a unit is outside the unit's cgroup, so it could survive a failover.
+      The main process of a program unit is outside the unit's cgroup, so it could survive a failover.
       `su` causes that by opening a login session.
     remedy: >-
       Set `User=` in the unit instead. Restart the unit, and check that the old process has ended.
   unit-unsafe:
     meaning: >-
-      Setup would refuse a unit as it is now, for example after an edit of the unit or of
+      Setup would refuse a program unit as it is now, for example after an edit of the unit or of
       `/etc/fstab`. masterd still runs it.
     remedy: >-
       Make the change that the finding names, and run `systemctl daemon-reload`.
@@ -76,7 +76,7 @@ Program and addresses:
       A master cannot be sure to find and kill all processes of its command. After a crash, one of
       them could keep running next to the command of the new leader.
     remedy: >-
-      Run the masters with the [systemd units](systemd.md), which give them a cgroup. To run the
+      Run the masters with the [daemon units](systemd.md), which give them a cgroup. To run the
       command as another user, set `masterd.jobmanager.user` instead of calling `sudo` or `su`.
   cooling-down:
     meaning: >-
@@ -351,7 +351,7 @@ Pause, maintenance and removal:
   retired:
     meaning: >-
       The service is [retired](systemd.md#retire-a-service): an operator has stopped it and removed
-      its units.
+      its daemon units.
     remedy: >-
       If that is intended, remove the service from your monitoring. To use it again, run `masterd
       start-cluster`.
@@ -688,7 +688,7 @@ Configuration:
     remedy: >-
       Correct or renew the file, and make it readable for the master, or for
       `masterd.jobmanager.user` if the program needs it. The master notices that by itself. Do not
-      restart it before then, unless it needs a group or a setting of its unit that was added after
+      restart it before then, unless it needs a group or a setting of its daemon unit that was added after
       its start.
   zookeeper-would-not-start:
     meaning: >-
@@ -700,16 +700,16 @@ Configuration:
       its last start.
   unit-mismatch:
     meaning: >-
-      The systemd unit of a master [does not fit the
+      The daemon unit of a master [does not fit the
       configuration](systemd.md#units-and-the-configuration). For example, it lacks a capability
       that a new setting needs.
     remedy: >-
       Run `masterd install-units --local --restart` on each such host, one host at a time. User
-      units cannot have capabilities: to get those, stop the cluster, remove its units, and install
+      units cannot have capabilities: to get those, stop the cluster, remove its daemon units, and install
       them as root.
   unit-outdated:
     meaning: >-
-      The systemd unit of a master has outdated settings. If the master hangs, systemd's watchdog
+      The daemon unit of a master has outdated settings. If the master hangs, systemd's watchdog
       may leave its command running.
     remedy: >-
       Run `masterd install-units`. If you have copied the unit or use a drop-in file, add the

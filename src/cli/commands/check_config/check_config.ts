@@ -22,7 +22,7 @@ const REMOVALS = {
     "the kernel removes the address before the lease ends, even if no process of masterd runs",
   guard:
     "a guard removes the address before the lease ends; if daemon and guard are both frozen, " +
-    "only the watchdog of the systemd units does so in time, unless masterd's disk stalls",
+    "only the watchdog of the daemon units does so in time, unless masterd's disk stalls",
 };
 
 /** Prints the effective configuration with the origin of each value, or all problems. */

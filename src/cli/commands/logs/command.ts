@@ -12,7 +12,7 @@ export const LOGS: Declaration = {
     "version of masterd in the same directory. Each line starts with its host and daemon. Times are compared",
     "as the hosts' clocks show them.",
     "",
-    "Apache ZooKeeper in a unit, and the units of conf/systemd, log only to the journal: `journalctl -u 'masterd-*'`.",
+    "Apache ZooKeeper in a daemon unit, and the units of conf/systemd, log only to the journal: `journalctl -u 'masterd-*'`.",
     "",
     "With --json each line is an object with at, host, daemon and text.",
     "",

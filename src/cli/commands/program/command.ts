@@ -29,7 +29,7 @@ export const PROGRAM: Declaration = {
     "reason": text("TEXT", "Reason, for the audit log; `masterd status` shows that of a stop"),
     "unit": text(
       "UNIT",
-      "Stops only this listed unit and those after it; the earlier ones run on the leader",
+      "Stops only this program unit and those after it; the earlier ones run on the leader",
     ),
     "force": flag(
       "Stops although a master is down; reloads a program that seems not to handle the signal; starts although another host has the disk, which risks a second mount",

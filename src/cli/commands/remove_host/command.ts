@@ -8,7 +8,7 @@ export const REMOVE_HOST: Declaration = {
   summary: "Removes the masters and workers of a host from the running cluster",
   notes: [
     "Moves leadership away, deletes the lines of the host, runs deploy-cluster and reload (with your other edits),",
-    "stops the daemons of the host, and removes their units. A host with a ZooKeeper server stays as a witness.",
+    "stops the daemons of the host, and removes their daemon units. A host with a ZooKeeper server stays as a witness.",
     "An unreachable host cannot lead if it returns; repeat the command then to stop its daemons.",
     "",
     "Exit codes:",

@@ -8,7 +8,7 @@ export const SECURE: Declaration = {
   summary: "Closes the ZooKeeper of a stopped cluster with a key, or replaces that key",
   notes: [
     "First stop all services that use this ZooKeeper. The command writes conf/zookeeper.pem, edits flink-conf.yaml",
-    "and zoo.cfg, deploys them, and updates the units. It keeps all data. Repeat it after an interruption.",
+    "and zoo.cfg, deploys them, and updates the daemon units. It keeps all data. Repeat it after an interruption.",
     "",
     ...HOST_NOTES,
   ],

@@ -29,7 +29,7 @@ export const SWITCHOVER: Declaration = {
     ),
     "timeout": text(
       "SECONDS",
-      "Timeout (default: 30, plus the stop and ready timeouts, plus the time that units take)",
+      "Timeout (default: 30, plus the stop and ready timeouts, plus the time that program units take)",
     ),
     ...NO_VALIDATE,
     ...REPORTING,

@@ -10,7 +10,7 @@ export const INSTALL_UNITS: Declaration = {
   task: "setup",
   summary: "Runs the cluster under systemd on all hosts, now and after each boot",
   notes: [
-    "Writes and enables a unit for each daemon, starts the cluster like start-cluster, and waits until it is healthy.",
+    "Writes and enables the daemon units, starts the cluster like start-cluster, and waits until it is healthy.",
     "Daemons that already run move into their units by a rolling restart. Root and users with sudo get system",
     "units, others user units with lingering. Afterwards, the commands that start and stop daemons use the units.",
     "",
@@ -19,8 +19,8 @@ export const INSTALL_UNITS: Declaration = {
   options: {
     "as-root": flag("Runs daemons and commands as root instead of the owner of the installation"),
     "user": flag("Installs user units even with root or sudo"),
-    "local": flag("Only writes and enables the units of this host"),
-    "start": flag("With --local: also starts the stopped units, without waiting for them"),
+    "local": flag("Only writes and enables the daemon units of this host"),
+    "start": flag("With --local: also starts the stopped daemon units, without waiting for them"),
     "restart": flag(
       "Like --start, and restarts daemons whose unit, binary or configuration has changed; a leader hands over first",
     ),
@@ -39,7 +39,7 @@ export const INSTALL_UNITS: Declaration = {
 export const REMOVE_UNITS: Declaration = {
   name: "remove-units",
   task: "setup",
-  summary: "Removes the systemd units of a stopped cluster from all hosts",
+  summary: "Removes the daemon units of a stopped cluster from all hosts",
   notes: [
     "Configuration, data and drop-in files are kept, and so are the units of a running ZooKeeper, which other",
     "services may use. Units from the templates are disabled. To take one host out, use remove-host.",
@@ -48,7 +48,7 @@ export const REMOVE_UNITS: Declaration = {
   ],
   options: {
     "keep-zookeeper": flag("Keeps the units of ZooKeeper even if it is stopped"),
-    "local": flag("Only removes the units of this host"),
+    "local": flag("Only removes the daemon units of this host"),
     ...DIRECTORY,
   },
   examples: [["remove-units", "After stop-cluster: retire the service, or return to the scripts"]],

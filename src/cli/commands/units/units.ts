@@ -77,7 +77,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
     }
     if (masters.length > 1) {
       context.printError(
-        `[WARN] The masters of ${settings.host} cannot share its units: start only one.`,
+        `[WARN] The masters of ${settings.host} cannot share its program units: start only one.`,
       );
     }
     const hosts = [localHost(settings.host)];
@@ -162,7 +162,7 @@ export function unitOptions({ options, flink }: CommandContext): string[] {
 /** Leaves a restart that would interrupt the service to the operator. */
 export function postponeRestart(daemons: string, context: CommandContext): number {
   context.printError(
-    `[WARN] Not restarted, because that would interrupt the service: ${daemons}. The units take over ` +
+    `[WARN] Not restarted, because that would interrupt the service: ${daemons}. The daemon units take over ` +
       "at the next boot, or after masterd stop-cluster and masterd start-cluster.",
   );
   return EXIT_OK;

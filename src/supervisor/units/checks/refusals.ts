@@ -32,9 +32,11 @@ const HOOK_KEY = "(masterd.jobmanager.after-stop)";
 
 export function hostRefusal({ host }: UnitFacts): string | undefined {
   if (!host.CanKill) {
-    return "units need systemd, cgroup v2 and Linux 5.14; run the program with --command instead";
+    return "program units need systemd, cgroup v2 and Linux 5.14; run the program with --command instead";
   }
-  if (!host.HasRoot) return "units need root; log in as root, or allow sudo without a password";
+  if (!host.HasRoot) {
+    return "program units need root; log in as root, or allow sudo without a password";
+  }
 }
 
 export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {

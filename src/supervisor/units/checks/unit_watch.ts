@@ -152,7 +152,7 @@ export class UnitWatch {
   async #survey(signal: AbortSignal): Promise<string | undefined> {
     const host = this.#host;
     if (host.system.ownUnit() === undefined || !host.system.canKill()) {
-      return "it needs a system unit, root and cgroup v2 to run units";
+      return "it needs a daemon unit of the system, root and cgroup v2 to run program units";
     }
     const suspects = await host.system.protectedUnits();
     await host.survey({ suspects, signal });

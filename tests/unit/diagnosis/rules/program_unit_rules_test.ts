@@ -45,7 +45,10 @@ Deno.test("an error that all hosts share is stated once, with the journal of the
     master(name!, reports({ units, command: { kind: kind!, lastEnd: "db.service failed" } }))
   );
   const [finding] = diagnose(cluster({ election: vacant(), masters }));
-  assert.equal(finding!.sentence, "The units fail on a:8081 and b:8081 (db.service failed)");
+  assert.equal(
+    finding!.sentence,
+    "The program units fail on a:8081 and b:8081 (db.service failed)",
+  );
   assert.match(finding!.advice!, /`journalctl -u db.service`/);
 });
 

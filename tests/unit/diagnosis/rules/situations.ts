@@ -804,7 +804,7 @@ export const SITUATIONS: readonly [
   [
     "unit-outdated",
     withStandby({ hasOutdatedUnit: true }),
-    /^The systemd unit of b:8081 has outdated/,
+    /^The daemon unit of b:8081 has outdated/,
   ],
   [
     "validation-failing",
