@@ -45,6 +45,8 @@ class Clone implements AsyncDisposable {
     for (const name of Object.values(FILES)) {
       await Deno.writeTextFile(clone.path(name), await clone.#localized(name));
     }
+    // As on a machine without Java, even if this one has Debian's ZooKeeper.
+    await clone.follow(`echo "masterd.zookeeper.server: embedded" >>${FILES.yaml}`);
     return clone;
   }
 
@@ -67,7 +69,7 @@ class Clone implements AsyncDisposable {
     const { success, stdout } = await new Deno.Command("bash", {
       args: ["-euo", "pipefail", "-c", `exec 2>&1\n${commands}`],
       cwd: this.path(""),
-      env: { MASTERD_DENO: Deno.execPath(), DENO_DIR },
+      env: { MASTERD_DENO: Deno.execPath(), DENO_DIR, MASTERD_START_TIMEOUT: "300" },
     }).output();
     return { success, output: new TextDecoder().decode(stdout) };
   }
