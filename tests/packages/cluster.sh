@@ -21,7 +21,7 @@ needs_packages() { # PART...
 
 main() {
   local part script
-  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases unit_recipes systemd_unit alerts keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases unit_recipes systemd_unit alerts haproxy keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
   [[ "$*" == @(tutorial|unit_cases|unit_recipes) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
   if [[ -z "${PACKAGES:-}" ]] && needs_packages "$@"; then
     tools/build/dist.sh "${HOSTTYPE}"

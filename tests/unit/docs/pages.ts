@@ -9,10 +9,10 @@ async function namesIn(directory: string): Promise<string[]> {
 export async function readPages(): Promise<Map<string, string>> {
   const paths = [
     ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
-    "bench/README.md",
     ...await namesIn("docs"),
-    ...await namesIn("docs/reference"),
     ...await namesIn("docs/internals"),
+    ...await namesIn("docs/reference"),
+    "bench/README.md",
     ...(await Promise.all((await namesIn("examples")).map(namesIn))).flat(),
   ].filter((path) => path.endsWith(".md"));
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(new URL(path, ROOT))));

@@ -44,7 +44,7 @@ Deno.test("deno.lock omits bintrees, on which a plain deno compile overflows its
   const lock = await Deno.readTextFile(new URL("../../../deno.lock", import.meta.url));
   assert.ok(
     !lock.includes("bintrees"),
-    "Remove tdigest and bintrees again: see docs/internals/development.md",
+    "Remove tdigest and bintrees again: see docs/development.md",
   );
 });
 
