@@ -32,6 +32,10 @@ main() {
   [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
   [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh postgresql-15
   [[ " $* " != *" unit_cases "* ]] || tests/packages/image.sh e2fsprogs
+  if [[ " $* " == *" unit_cases "* && "${CASES:-}" != moves ]]; then
+    tests/packages/image.sh mariadb-server redis-server
+    export WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/packages/random_faults/earlier_release.sh 78575291)}"
+  fi
   [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||

@@ -2,7 +2,8 @@
 # Two hosts with the units of units.txt and the disk /dev/shared, a witness, and their observer. Sourced after hosts.sh.
 # Each host has a loop device of its own, so the kernel tells who has the disk, and a second mount cannot harm this machine.
 
-readonly EXTRA_PACKAGE=e2fsprogs
+EXTRA_PACKAGE=e2fsprogs
+[[ "${CASES:-}" == moves ]] || EXTRA_PACKAGE+=' mariadb-server redis-server'
 disks=() observer=''
 
 create_machines() {
@@ -15,7 +16,7 @@ create_machines() {
   done
   boot 1 2 3
   tests/packages/observer.pl "${cgroups}" --disk "1=${disks[1]}" --disk "2=${disks[2]}" \
-    db app scheduler indexer container dhcp web job nginx redis-server mariadb >"${hosts_dir}/active" &
+    db app scheduler container web job nginx redis-server mariadb >"${hosts_dir}/active" &
   observer=$!
 }
 
@@ -23,7 +24,7 @@ add_disk() { # N
   local image="${hosts_dir}/$1/disk" root="${hosts_dir}/$1/root"
   /sbin/mkfs.ext4 -q -E lazy_journal_init "${image}" 512M >/dev/null
   disks[$1]="$(losetup --find --show "${image}")"
-  mkdir "${root}"/{devices,srv/data}
+  mkdir "${root}"/{devices,srv/data,var/files}
   cp -a "${disks[$1]}" "${root}/devices"
   ln -s "${disks[$1]}" "${root}/devices/shared"
   echo '/dev/shared /srv/data ext4 noauto 0 2' >>"${root}/etc/fstab"

@@ -48,3 +48,10 @@ uninstall() {
 }
 
 plain_group() { cluster --unit={srv-data.mount,db,app} --ready http://localhost:7000/; }
+# The port of the health check belongs to a socket that is not listed.
+full_group() { cluster --secure --unit={srv-files.mount,volume,srv-data.mount,db,job.timer,app,web} --ready http://localhost:7001/; }
+
+# A process of host1 outside the units, such as the shell of an operator. WorkingDirectory= would make it depend on a mount.
+start_stranger() { # DIRECTORY [ARGUMENT_OF_SYSTEMD_RUN...]
+  on 1 "systemd-run --quiet --collect --unit stranger --service-type exec ${*:2} env --chdir $1 sleep infinity"
+}

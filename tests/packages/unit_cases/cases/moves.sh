@@ -3,9 +3,11 @@
 
 case_start_on_standby() {
   plain_group
-  on 2 systemctl restart srv-data.mount db app
+  on 2 systemctl restart srv-data.mount db app backup
   not has_disk 2
-  [[ -z "$(events 2 db)$(events 2 app)" ]]
+  [[ -z "$(events 2 db)$(events 2 app)$(events 2 backup)" ]]
+  on 1 systemctl start backup
+  [[ "$(events 1 backup)" == started ]]
 }
 
 case_switchover() {

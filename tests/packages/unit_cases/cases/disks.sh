@@ -1,0 +1,79 @@
+# shellcheck shell=bash disable=SC2154
+# Something other than the units uses the disk.
+
+count_checks() { on "$1" "journalctl --sync; journalctl --quiet --unit 'systemd-fsck@*' --identifier systemd-fsck | wc -l"; }
+
+case_check_on_leader_only() {
+  local before
+  full_group
+  before="$(count_checks 2)"
+  on 2 systemctl restart db
+  (($(count_checks 2) == before))
+  run ./masterd switchover
+  (($(count_checks 2) > before))
+}
+
+case_bind_mount_of_disk() {
+  full_group
+  on 1 'mkdir -p /export && mount --bind /srv/data /export'
+  start_stranger /export
+  not run ./masterd switchover
+  said 'sleep \(PID \d+\) and the mount /export'
+  wait_for 75 is_served_by 1
+  runs 1 stranger
+  run ./masterd switchover --force
+  moves_to 2
+  not runs 1 stranger
+}
+
+case_shell_in_mount() {
+  full_group
+  start_stranger /srv/data
+  on 1 systemctl restart --no-block "${MASTER}"
+  moves_to 2
+  on 1 "grep -q 'killed a process that uses the disk.*sleep' /opt/masterd/log/*"
+}
+
+# The sandbox of a secure ZooKeeper gets a copy of the mount, which must not keep the disk.
+case_later_sandbox() {
+  full_group
+  on 1 "systemctl restart 'masterd-*-zookeeper-*'"
+  is_healthy
+  run ./masterd switchover
+  moves_to 2
+}
+
+case_private_namespace() {
+  full_group
+  start_stranger / unshare --mount
+  crash_master 1
+  wait_for 120 says 'host1:8081 still has /dev/loop' ./masterd status
+  [[ -z "$(events 2 container)" ]]
+  on 1 systemctl stop stranger
+  moves_to 2
+}
+
+case_reboot_during_backup() {
+  full_group
+  on 1 "systemd-run --quiet --service-type exec --working-directory /srv/data --property TimeoutStopSec=25 \
+    sh -c 'trap \"\" TERM; sleep infinity'"
+  shut_down 1
+  moves_to 2
+  boot 1
+}
+
+# The users of that file system are the whole host.
+case_busy_bind_mount_of_root() {
+  local since
+  full_group
+  start_stranger /srv/files
+  disconnect 1
+  since="${SECONDS}"
+  moves_to 2
+  echo "host2 serves after $((SECONDS - since)) s"
+  reconnect 1
+  wait_for 90 says '/srv/files is still mounted' ./masterd doctor
+  runs 1 stranger
+  not on 1 "grep 'killed a process' /opt/masterd/log/*"
+  on 1 systemctl stop stranger
+}

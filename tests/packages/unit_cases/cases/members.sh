@@ -1,0 +1,49 @@
+# shellcheck shell=bash disable=SC2154
+# All that belongs to a unit moves with it: its parts, its socket, the job of a timer, and the work of a stop action.
+
+has_all_members() { # N
+  local name
+  for name in container job scheduler; do wait_for 30 runs "$1" "${name}"; done
+  is_served_by "$1" 7001
+}
+
+case_members() {
+  full_group
+  grep -q 'leader only: .*scheduler.service' "${SETUP}"
+  grep -q 'a standby can start instances of dump@.service that' "${SETUP}"
+  has_all_members 1
+  on 2 systemctl start volume job.timer job scheduler web.socket
+  not on 2 curl -s -m 5 http://localhost:7001/
+  run ./masterd switchover
+  moves_to 2
+  has_all_members 2
+  [[ "$(events 1 scheduler) $(events 1 job) $(events 1 container)" == 'stopped stopped stopped' ]]
+}
+
+case_stop_action_after_crash() {
+  full_group
+  crash_master 1
+  moves_to 2
+  has_all_members 2
+  [[ "$(events 1 container)" == stopped ]]
+}
+
+case_failed_stop_action() {
+  full_group
+  on 1 touch /test/volume.broken
+  not run ./masterd switchover
+  said 'systemctl reset-failed volume.service'
+  wait_for 75 is_served_by 1
+  on 1 rm /test/volume.broken
+  run ./masterd switchover
+  moves_to 2
+}
+
+# ExecStopPost= starts in the frozen cgroup, so only the release unit can end the units.
+case_frozen_master() {
+  full_group
+  on 1 systemctl freeze "${MASTER}"
+  moves_to 2
+  # systemctl thaws no unit that is stopping, so the master would return only after TimeoutStopSec=.
+  echo 0 | tee "${cgroups}"/1/system.slice/masterd-*-jobmanager-*/cgroup.freeze >/dev/null
+}
