@@ -260,6 +260,32 @@ paths:
         "403": { $ref: "#/components/responses/Error" }
         "409": { $ref: "#/components/responses/Error" }
         "413": { $ref: "#/components/responses/Error" }
+  /api/v1/promote-replica:
+    post:
+      tags: [status]
+      operationId: promoteReplica
+      summary: Lets this master lead with a DRBD replica that may be stale
+      description: Only for `masterd promote-replica --force`, which proves with a file that it runs on this host.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [secret, by]
+              properties:
+                secret: { type: string }
+                by: { type: string, description: The user for the audit log }
+      responses:
+        "200":
+          description: The master joins the election
+          content:
+            application/json:
+              schema: { type: object, additionalProperties: false }
+        "400": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
+        "409": { $ref: "#/components/responses/Error" }
+        "413": { $ref: "#/components/responses/Error" }
   /leader:
     get:
       tags: [role]
@@ -663,6 +689,39 @@ components:
         program: { $ref: "#/components/schemas/Program" }
         units: { $ref: "#/components/schemas/Units" }
         unitStep: { $ref: "#/components/schemas/UnitStep" }
+        drbd:
+          type: object
+          description: The replica of this host, in DRBD's words; absent without masterd.jobmanager.drbd
+          required: [resource, role, peerRole, connection, disk, peerDisk, isCurrent, survivesPeer]
+          additionalProperties: false
+          properties:
+            resource: { type: string }
+            role: { type: string }
+            peerRole: { type: string }
+            connection: { type: string }
+            disk: { type: string }
+            peerDisk: { type: string }
+            isSuspended: { type: boolean, description: DRBD blocks all I/O }
+            syncedPercent: { type: number, description: Present during a resynchronization }
+            isCurrent: { type: boolean, description: "It may be promoted now, or already was" }
+            survivesPeer:
+              type: boolean
+              description: It could be promoted if its peer were lost now
+            problem: { type: string, description: Why it is not current }
+            unsafe: { type: array, items: { type: string }, description: What setup would refuse }
+            hasOwnChanges:
+              type: boolean
+              description: It has writes that its peer lacks. If both have, that is a split brain
+            record:
+              type: object
+              description: The newest record of the current replicas that this master knows
+              required: [serial, since]
+              additionalProperties: false
+              properties:
+                serial: { type: integer }
+                only: { type: string, description: Absent if both replicas are current }
+                since: { $ref: "#/components/schemas/Time" }
+                isForced: { type: boolean, description: An operator has chosen that host }
         unitProblems:
           type: array
           description: What is wrong with the listed units and those that depend on them
@@ -717,7 +776,7 @@ components:
             level: { enum: [recovering, partial, failing, down, barred] }
             code:
               type: string
-              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, spelling, state-access or newer-files
+              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, spelling, replica, state-access or newer-files
             awaits: { type: string, description: The master that has newer files }
             reason: { type: string }
         moves:

@@ -10,6 +10,7 @@ import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.t
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
 import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
+import type { DrbdStatus } from "../supervisor/drbd/status.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
@@ -114,6 +115,8 @@ export interface NodeStatus extends UnsavedChanges, UnitReport {
   failback?: { to: string; inMs: number | null };
   /** The recent automatic moves, the reason for the last, and the time until one that is delayed; only on the leader. */
   moves?: { count: number; reason?: string; nextInMs?: number };
+  /** Absent without masterd.jobmanager.drbd, and while this master starts. */
+  drbd?: DrbdStatus;
   /** Absent without masterd.jobmanager.check. */
   hostCheck?: HostCheckStatus;
 }

@@ -65,6 +65,7 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     );
   }
   const outage = commandOutage(status, snapshot) ??
+    (status.drbd?.isSuspended ? `DRBD blocks the writes to ${status.drbd.resource}` : undefined) ??
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
   if (status.fitness?.code === "spelling") {

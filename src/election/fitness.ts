@@ -15,7 +15,7 @@ export const RANKS = {
   suspect: -4,
   /** It knows that it cannot serve: no address is reachable, or a takeover would fail. */
   down: -5,
-  /** It must not lead: maintenance, newer files elsewhere, unrecoverable state, failed after-stop, no watchdog. */
+  /** It must not lead: maintenance, newer files or a newer replica elsewhere, unrecoverable state, failed after-stop, no watchdog. */
   barred: -6,
 } as const;
 
@@ -45,6 +45,7 @@ export const DEFECT_CODES = [
   "newer-files",
   "cool-down",
   "spelling",
+  "replica",
 ] as const;
 export type DefectCode = typeof DEFECT_CODES[number];
 

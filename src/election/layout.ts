@@ -46,6 +46,8 @@ export function electionLayout(namespace: string) {
     notify: joinPath(own, "notify"),
     /** The random key of the digests with which masters compare their configurations; persistent. */
     digestKey: joinPath(own, "digest-key"),
+    /** Which replicas of the DRBD resource are current; persistent. */
+    drbd: joinPath(own, "drbd"),
     /** The parent of the records of what operators have requested; persistent. */
     audit: joinPath(own, "audit"),
   };

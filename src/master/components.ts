@@ -30,12 +30,16 @@ import { hasSuccessor } from "./unreachable_stop.ts";
 import type { MasterOptions } from "./options.ts";
 import { masterEnvironment } from "./command_environment.ts";
 import { Validation } from "./program/validation.ts";
+import { drbdOf } from "../config/sections/leader_command.ts";
+import type { Replica } from "../supervisor/drbd/replica.ts";
 
 /** The components that a master opens after binding its ports. */
 export interface Components {
   services: HighAvailabilityServices;
   /** Runs while this master leads; undefined if none is configured. */
   command: LeaderCommand | undefined;
+  /** Promoted before that command; undefined without DRBD. */
+  replica: Replica | undefined;
   /** Tests the files of that command; undefined without one. */
   validation: Validation | undefined;
   /** Held while this master leads; undefined if none are configured. */
@@ -100,16 +104,27 @@ export async function openComponents(
   );
   const others = member &&
     (() => member.peers.configured().filter((name) => name !== member.participant));
-  const command = await openLeaderCommand(options, {
+  const peers = { web: parts.web, startedAt, clusterId: configuration.highAvailability.clusterId };
+  const resource = drbdOf(configuration.jobmanager.command);
+  // Its key needs a watchdog, and so ZooKeeper.
+  const replica = resource === undefined ? undefined : stack.use(
+    (await import("./open_replica.ts")).openReplica(options, {
+      ...peers,
+      resource,
+      host: master.address.host,
+      source: services.zookeeper!,
+      others: others!,
+      holdsNothing: (): boolean => command?.holdsNothing ?? false,
+    }),
+  ).replica;
+  // The replica already runs meanwhile.
+  let command: LeaderCommand | undefined = undefined;
+  command = await openLeaderCommand(options, {
+    replica,
     webuiPort,
     confinement,
     sessionFile: recorder?.path,
-    peers: others &&
-      diskPeers(others, {
-        web: parts.web,
-        startedAt,
-        clusterId: configuration.highAvailability.clusterId,
-      }),
+    peers: others && diskPeers(others, peers),
     unfinished: recorder?.unfinished,
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
@@ -179,7 +194,17 @@ export async function openComponents(
     validation,
     state,
   });
-  return { services, command, validation, virtualIps, watchdog, state, program, heartbeat };
+  return {
+    services,
+    command,
+    replica,
+    validation,
+    virtualIps,
+    watchdog,
+    state,
+    program,
+    heartbeat,
+  };
 }
 
 /** Loads the code for ZooKeeper only if it is used. */

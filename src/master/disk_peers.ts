@@ -12,30 +12,36 @@ import type { DiskPeers } from "../supervisor/units/disk_holders.ts";
 /** Hosts that share a disk are close, and a kernel accepts or refuses a connection however busy its daemon is. */
 const CONNECT_STEPS_MS = [40, 5, 5];
 
-export function diskPeers(
-  others: DiskPeers["others"],
-  { web, clusterId, startedAt }: { startedAt: Date; web: WebClient; clusterId: string },
-): DiskPeers {
+export interface PeerOptions {
+  startedAt: Date;
+  web: WebClient;
+  clusterId: string;
+}
+
+export function diskPeers(others: DiskPeers["others"], options: PeerOptions): DiskPeers {
   return {
     others,
-    async ask(name, { isExpected, signal }) {
-      const master = readHostPort(name);
-      let status: MasterStatus | undefined;
-      await runTogether([
-        async (
-          signal,
-        ) => ({ status } = await requestStatus(master, { web, maxWorkers: 0, signal })),
-        async (signal) =>
-          (isExpected || !web.isDirect(master) || await hostAnswers(master, signal)) &&
-          aborted(signal),
-      ], signal);
-      if (status?.clusterId !== clusterId) throw new Error(`${name} does not answer`);
-      // conf/masters may have another name for this master.
-      const isOwn = status.node.pid === Deno.pid &&
-        status.node.startedAt === startedAt.toISOString();
-      return isOwn ? [] : status.heldDisks ?? [];
-    },
+    ask: async (name, how) => (await askPeer(name, { ...options, ...how }))?.heldDisks ?? [],
   };
+}
+
+/** Rejects if the master is silent. Undefined if conf/masters has another name for this master. */
+export async function askPeer(
+  name: string,
+  { web, clusterId, startedAt, isExpected, signal }:
+    & PeerOptions
+    & Parameters<DiskPeers["ask"]>[1],
+): Promise<MasterStatus | undefined> {
+  const master = readHostPort(name);
+  let status: MasterStatus | undefined;
+  await runTogether([
+    async (signal) => ({ status } = await requestStatus(master, { web, maxWorkers: 0, signal })),
+    async (signal) =>
+      (isExpected || !web.isDirect(master) || await hostAnswers(master, signal)) && aborted(signal),
+  ], signal);
+  if (status?.clusterId !== clusterId) throw new Error(`${name} does not answer`);
+  const isOwn = status.node.pid === Deno.pid && status.node.startedAt === startedAt.toISOString();
+  return isOwn ? undefined : status;
 }
 
 async function hostAnswers(

@@ -5,17 +5,20 @@ import { AnySignal } from "../base/async/any_signal.ts";
 import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import { runTasks } from "../base/async/run_together.ts";
+import { describeError } from "../base/log/logger.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import { DEFECT_RETRY_MS, type Move } from "../election/switchover/planned_move.ts";
 import { RotatingLog } from "../os/log/rotating_log.ts";
 import type { RunContext } from "../supervisor/command_options.ts";
 import { CommandProgram } from "../supervisor/command_program.ts";
-import type { CommandState } from "../supervisor/command_state.ts";
+import { CommandStartError, type CommandState } from "../supervisor/command_state.ts";
+import type { Replica } from "../supervisor/drbd/replica.ts";
 import type { GuardSystem } from "../supervisor/guard/guard_system.ts";
 import {
   blocksMove,
   expectsRestart,
+  holdsNothing,
   isCleanupFailing,
   needsCleanup,
   type Unfinished,
@@ -62,6 +65,8 @@ export interface LeaderCommandOptions extends CommandSessionsOptions {
   savedPaths?: readonly string[];
   /** Absent without ZooKeeper. */
   peers?: DiskPeers;
+  /** Absent without DRBD. */
+  replica?: Pick<Replica, "promote">;
   /** One that lets the command run by default. */
   switch?: ProgramSwitch;
   /** The processes of this host by default. */
@@ -144,6 +149,11 @@ export class LeaderCommand implements AsyncDisposable {
       hasHook: needsMoreThanKill(this.settings.afterStop),
       isFailing: isCleanupFailing(this.#supervisor.holdings),
     };
+  }
+
+  /** Whether no run is active or unfinished, and the kernel has no listed disk. */
+  get holdsNothing(): boolean {
+    return holdsNothing(this.#supervisor.holdings) && !this.program.report.heldDisks;
   }
 
   get settings(): JobmanagerCommand {
@@ -360,6 +370,11 @@ export class LeaderCommand implements AsyncDisposable {
         // A program that is restarted must not find its own ephemeral nodes.
         await this.#sessions.closed;
         await this.health.noteForeignListeners(signal);
+        await this.#options.replica?.promote(signal).catch((error) => {
+          signal.throwIfAborted();
+          const message = `Cannot promote the replica: ${describeError(error)}`;
+          throw new CommandStartError(message, { problem: "command" });
+        });
       },
       isStillServing: (signal) => this.health.stillPasses(signal),
     });
@@ -381,6 +396,7 @@ export class LeaderCommand implements AsyncDisposable {
       host: new HostUnits(units, system?.unitSystem),
       diskHolders: this.diskHolders,
       afterStop: afterStop?.argv,
+      drbd: afterStop?.drbd,
       confDir,
       savedPaths,
       log,

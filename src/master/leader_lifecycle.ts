@@ -12,6 +12,7 @@ import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
 import type { MasterRole, Term } from "./role.ts";
 import type { FencedLeadership, OpenedState, StateService } from "./state/state_service.ts";
+import type { Replica } from "../supervisor/drbd/replica.ts";
 import type { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import type { WorkerRegistry } from "./worker_registry.ts";
@@ -34,6 +35,8 @@ export interface Candidate {
   command?:
     & Pick<LeaderCommand, "standBy" | "prepare" | "start">
     & Partial<Pick<LeaderCommand, "stopForMove" | "release">>;
+  /** Absent without DRBD. */
+  replica?: Pick<Replica, "lead">;
   /** Absent without ZooKeeper. */
   program?: Pick<ProgramFollower, "untilCurrent">;
   /** Absent where none are configured. */
@@ -219,6 +222,8 @@ async function provideService(
   if (recovery?.kind === "refused") return term.giveUp(recovery.defect);
   if (recovery?.kind === "interrupted") return;
 
+  // Until the cleanup has ended, because an unmount writes.
+  using _ = candidate.replica?.lead(leadership);
   await using armed = await candidate.watchdog?.arm(leadership, signal);
   const lease = armed?.lease;
   lease?.lost.addEventListener("abort", () => term.lose(lease.lost.reason));

@@ -29,6 +29,7 @@ export interface NodeFacts extends LeaderAddress {
   command?: CommandState | { kind: "stopped" };
   program?: string;
   unitReport?: UnitReport;
+  drbd?: NodeStatus["drbd"];
   checkPort?: NodeStatus["checkPort"];
   virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */
@@ -93,6 +94,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     command: command ? { ...command, ...(memory ? { memoryBytes: memory } : {}) } : null,
     ...(facts.program && { program: basename(facts.program) }),
     ...facts.unitReport,
+    ...(facts.drbd && { drbd: facts.drbd }),
     ...(facts.checkPort && { checkPort: facts.checkPort }),
     ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,

@@ -15,7 +15,13 @@ export async function openLeaderCommand(
     & { webuiPort: number; sessionFile: string | undefined; confinement: Confinement }
     & Pick<
       LeaderCommandOptions,
-      "onWorkload" | "onSessions" | "onRestart" | "unfinished" | "reachability" | "peers"
+      | "onWorkload"
+      | "onSessions"
+      | "onRestart"
+      | "unfinished"
+      | "reachability"
+      | "peers"
+      | "replica"
     >,
 ): Promise<LeaderCommand | undefined> {
   const { confDir, highAvailability: { mode }, env: { logDir, logMax } } = configuration;

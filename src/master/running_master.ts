@@ -110,11 +110,12 @@ export class RunningMaster implements Running {
   }
 
   get facts(): Running["facts"] {
-    const { services, command, state, virtualIps, validation } = this.components;
+    const { services, command, replica, state, virtualIps, validation } = this.components;
     return {
       connection: services.connection.value,
       command: command?.status,
       unitReport: command?.program.report,
+      drbd: replica?.status,
       checkPort: this.#portWatch.report,
       commandMemory: command?.program.isProcess
         ? this.#reporters.commandMemory.of(command.state.value)
@@ -131,12 +132,13 @@ export class RunningMaster implements Running {
   }
 
   get reports(): Running["reports"] {
-    const { services, command, virtualIps, watchdog, state } = this.components;
+    const { services, command, replica, virtualIps, watchdog, state } = this.components;
     return {
       electedAt: this.#master.role.electedAt,
       command: command?.report,
       hasUnits: command?.settings.units !== undefined,
       address: virtualIps?.defect,
+      replica: replica?.defect,
       watchdog: watchdog?.problem,
       // Without a command, an address or a watchdog, a takeover needs no disk.
       runDirectory: (command ?? virtualIps ?? watchdog) && this.#master.hostWatch.defect,

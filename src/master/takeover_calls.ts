@@ -1,6 +1,6 @@
 /**
- * The request of `masterd takeover --force`. It must come from the master's host, which neither a token nor an address
- * behind a proxy shows. So the caller creates a file beside the identity of the host, named after a secret.
+ * The requests of `masterd takeover --force` and `masterd promote-replica --force`. They must come from the master's host,
+ * which neither a token nor an address behind a proxy shows. So the caller creates a file beside the identity of the host, named after a secret.
  * @module
  */
 import { join } from "node:path";
@@ -20,13 +20,14 @@ import { takeoverRefusal } from "./takeover_refusal.ts";
 
 export interface TakeoverCalls {
   configuration: Configuration;
-  master: Pick<BoundMaster, "address" | "options" | "fitness">;
+  master: Pick<BoundMaster, "address" | "options" | "fitness" | "leader">;
   audit: Pick<AuditLog, "record">;
   /** Aborts when this master stops. */
   signal: AbortSignal;
 }
 
 export const TAKEOVER_PATH = "/api/v1/takeover";
+export const PROMOTE_PATH = "/api/v1/promote-replica";
 const LIMITS = { maxBytes: 4096, timeoutMs: 10_000 };
 /** After a crash, a master first tries to close the old session. */
 const START_WAIT = { timeoutMs: 15_000, intervalMs: 100 };
@@ -38,6 +39,21 @@ export function proofPath(directory: string, secret: string): string {
 }
 
 export function takeoverRoutes(calls?: TakeoverCalls): Route[] {
+  return [
+    localRoute(calls, { path: TAKEOVER_PATH, subject: "takeover", act: takeOver }),
+    localRoute(calls, { path: PROMOTE_PATH, subject: "promotion of the replica", act: promote }),
+  ];
+}
+
+/** `act` returns why it refuses. */
+function localRoute(
+  calls: TakeoverCalls | undefined,
+  { path, subject, act }: {
+    path: string;
+    subject: string;
+    act: (calls: TakeoverCalls) => Promise<string | undefined>;
+  },
+): Route {
   const answer = async (request: Request): Promise<Response> => {
     const body = tryParse(Body, await readJson(request, LIMITS));
     if (calls === undefined || body === undefined || !await useProof(body.secret, calls)) {
@@ -45,17 +61,15 @@ export function takeoverRoutes(calls?: TakeoverCalls): Route[] {
     }
     const { master, audit, signal } = calls;
     const actor = { by: body.by, from: master.address.host };
-    audit.record("takeover requested", actor);
+    const loss = master.options.running()?.components.replica?.status.problem;
+    audit.record(`${subject} requested`, { ...actor, ...loss && { replica: loss } });
     await poll(() => Promise.resolve(master.options.running()), Boolean, { ...START_WAIT, signal });
-    const reason = await takeOver(calls);
-    audit.record(reason === undefined ? "takeover forced" : "takeover refused", {
-      ...actor,
-      reason,
-    });
+    const reason = await act(calls);
+    audit.record(`${subject} ${reason === undefined ? "forced" : "refused"}`, { ...actor, reason });
     if (reason !== undefined) throw new RequestError(409, reason);
     return jsonResponse(200, {});
   };
-  return [{ method: "POST", path: TAKEOVER_PATH, access: "public", answer }];
+  return { method: "POST", path, access: "public", answer };
 }
 
 async function useProof(
@@ -84,4 +98,15 @@ async function takeOver(
   if (refusal !== undefined) return refusal;
   const takeover = components?.services.takeover;
   return takeover === undefined ? "it is still starting" : await takeover.request(signal);
+}
+
+async function promote({ master, signal }: TakeoverCalls): Promise<string | undefined> {
+  const { replica, services } = master.options.running()?.components ?? {};
+  if (replica === undefined) return "it is still starting, or has no DRBD resource";
+  if (services?.connection.value.kind !== "connected") return "it cannot reach ZooKeeper";
+  if (master.fitness.status.maintenance) return "it is in maintenance";
+  // That one could acknowledge further writes, of which the operator was not told.
+  const leader = master.leader.value?.address;
+  if (leader) return `${leader} leads; if its host is lost, repeat this command in a minute`;
+  return await replica.accept(signal);
 }

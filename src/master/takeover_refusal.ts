@@ -3,6 +3,7 @@
  * @module
  */
 import type { Configuration } from "../config/configuration.ts";
+import { drbdOf } from "../config/sections/leader_command.ts";
 import { isRemoval } from "../election/maintenance.ts";
 import { isLoopback } from "../net/locality.ts";
 import type { OwnFitness } from "./policy/own_fitness.ts";
@@ -11,7 +12,7 @@ const FORGET = "without ZooKeeper, only a restart of this master ends that";
 
 /** Undefined if only the other masters or ZooKeeper could still prevent the takeover. */
 export function takeoverRefusal(
-  { zookeeper, state, rest, http }: Configuration,
+  { zookeeper, state, rest, http, jobmanager }: Configuration,
   { host, fitness, isStopped }: { host: string; fitness: OwnFitness; isStopped?: boolean },
 ): string | undefined {
   if (!zookeeper.isFailsafe) {
@@ -20,6 +21,9 @@ export function takeoverRefusal(
   if (state.files !== undefined || state.required.length > 0) {
     const data = state.files ? "saved files" : "required entries";
     return `${data} are configured, and this host cannot know that it has the latest`;
+  }
+  if (drbdOf(jobmanager.command)) {
+    return "DRBD is configured, and only ZooKeeper can record that the other replica falls behind";
   }
   const isHidden = isLoopback(rest.bindAddress ?? "") && !isLoopback(host) &&
     !http.publicUrl?.includes("{");

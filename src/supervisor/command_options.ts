@@ -26,6 +26,8 @@ export interface Hook {
 export interface Cleanup {
   units?: readonly string[];
   argv?: Argv;
+  /** The DRBD resource that is demoted after both. */
+  drbd?: string;
   /** A busy disk is never freed by force. */
   sparesDiskUsers?: boolean;
   timeoutMs: number;

@@ -2,6 +2,7 @@ import { resolveHost, type ZooKeeper } from "#zookeeper";
 import { WebClient } from "../api/client/web_client.ts";
 import { delay, poll } from "../base/async/delay.ts";
 import type { Configuration } from "../config/configuration.ts";
+import { drbdOf } from "../config/sections/leader_command.ts";
 import { parseHostPort } from "../config/values/host_port.ts";
 import { askMaster } from "../diagnosis/collect/ask_master.ts";
 import { isOnlyImpaired, type MasterStatus } from "../diagnosis/collect/master_status.ts";
@@ -50,6 +51,9 @@ export async function checkSwitchover(
       (check) => !isTargetMissing(check),
       { timeoutMs: rejoinMs, intervalMs: INTERVAL_MS, signal },
     );
+    if (isTargetMissing(check)) {
+      return await staleTarget(zk, configuration, { to, signal }) ?? check;
+    }
     if (check.kind !== "plan" || isForced) return check;
     const { participant, name } = check.plan.target;
     const [problem, status] = await Promise.all([
@@ -85,6 +89,21 @@ export async function checkSwitchover(
     if (monotonicNow() >= deadline) return unable(participant, reason);
     if (round === 0) onWait?.(`waiting for ${participant}: ${reason}`);
     await delay(INTERVAL_MS, { signal });
+  }
+}
+
+/** Explains why a master with a stale DRBD replica is not in the queue. */
+async function staleTarget(
+  zk: ZooKeeper,
+  configuration: Configuration,
+  { to, signal }: Pick<CheckOptions, "to" | "signal">,
+): Promise<SwitchoverCheck | undefined> {
+  if (!drbdOf(configuration.jobmanager.command)) return undefined;
+  const { masters } = electionLayout(configuration.zookeeper.namespace);
+  const running = await readRegistrations(zk, masters, { signal });
+  for (const name of to ? [to] : running.map(({ participant }) => participant)) {
+    const { fitness, cannotLead } = await askStatus(configuration, name, { signal }) ?? {};
+    if (fitness?.code === "replica" && cannotLead) return unable(name, cannotLead);
   }
 }
 

@@ -22,6 +22,8 @@ import {
 } from "./command_configuration.ts";
 import { KEYS as SERVICE_KEYS } from "./service.ts";
 import { KEYS as STATE_KEYS } from "./state.ts";
+import { RESOURCE_NAME } from "../../supervisor/drbd/setup.ts";
+import { KEYS as WATCHDOG_KEYS } from "./watchdog.ts";
 
 const UNREACHABLE_STOP_MS = 10_000;
 
@@ -39,6 +41,10 @@ export const KEYS = {
     default: "true",
     description:
       "Whether a leader that cannot stay frees the block device of a listed mount by force: it kills the processes that use it, and removes its other mounts.",
+  }),
+  jobmanagerDrbd: defineKey("masterd.jobmanager.drbd", parseResource, {
+    description:
+      "DRBD resource that the leader promotes before its hooks and units, unless its replica may be stale. It needs two masters, units and a watchdog.",
   }),
   jobmanagerUser: defineKey("masterd.jobmanager.user", parseUserName, {
     description:
@@ -218,6 +224,11 @@ export function runsOnLeader(resolver: SettingResolver): boolean {
   return keys.some((key) => resolver.isSet(key));
 }
 
+/** The resource of masterd.jobmanager.drbd. */
+export function drbdOf(command: JobmanagerCommand | undefined): string | undefined {
+  return command?.afterStop?.drbd;
+}
+
 /** The name of the user's program, if masterd runs one. */
 export function programOf(command: JobmanagerCommand | undefined): string | undefined {
   return command?.isPlaceholder ? command.units?.at(-1) : command?.argv[0];
@@ -269,6 +280,7 @@ export function resolveJobmanager(
   if (runsOnLeader(resolver) && !resolver.isSet(KEYS.jobmanagerUnits)) {
     resolver.warnOfUnused([KEYS.jobmanagerForceUnmount], KEYS.jobmanagerUnits.name);
   }
+  const drbd = resolveDrbd(resolver);
   if (argv !== undefined) return { argv, ...command, ...unreachable };
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
@@ -278,7 +290,12 @@ export function resolveJobmanager(
   if (units === undefined) return { ...command, ...PLACEHOLDER };
   const hook = command.afterStop ??
     { timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
-  const afterStop = { ...hook, units, ...sparesDiskUsers && { sparesDiskUsers } };
+  const afterStop = {
+    ...hook,
+    units,
+    ...drbd && { drbd },
+    ...sparesDiskUsers && { sparesDiskUsers },
+  };
   const unitLimits = {
     startMs: resolver.isSet(KEYS.jobmanagerReadyTimeout) ? command.readyTimeoutMs : undefined,
     stopMs: resolver.isSet(KEYS.jobmanagerStopTimeout) ? command.stopTimeoutMs : undefined,
@@ -303,6 +320,25 @@ function resolveUnits(resolver: SettingResolver, standby: "cold" | "hot"): strin
   }
   if (standby === "hot") refuse(KEYS.jobmanagerStandby, "write cold");
   return units;
+}
+
+function resolveDrbd(resolver: SettingResolver): string | undefined {
+  const key = KEYS.jobmanagerDrbd;
+  const resource = resolver.get(key);
+  if (resource === undefined) return undefined;
+  if (!resolver.isSet(KEYS.jobmanagerUnits)) {
+    resolver.addProblem(
+      key,
+      `needs ${KEYS.jobmanagerUnits.name} (init --unit); list the mount of the device and your service`,
+    );
+  }
+  if (!resolver.isSet(WATCHDOG_KEYS.watchdog)) {
+    resolver.addProblem(
+      key,
+      `needs ${WATCHDOG_KEYS.watchdog.name} (init --watchdog), because a leader that is cut off cannot unmount; without a device, run modprobe softdog`,
+    );
+  }
+  return resource;
 }
 
 function resolveUnreachableStop(
@@ -345,6 +381,11 @@ function resolveHook(
     resolver.warnOfUnused([timeout], key.name);
   }
   return argv && { argv, timeoutMs };
+}
+
+function parseResource(text: string): string {
+  if (RESOURCE_NAME.test(text.trim())) return text.trim();
+  throw invalidText(text, "is not the name of one DRBD resource; write for example r0");
 }
 
 function parseUserName(text: string): string {

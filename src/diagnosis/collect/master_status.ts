@@ -24,6 +24,7 @@ import { shortText } from "../../base/text/printable.ts";
 import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
 import { DEFECT_CODES } from "../../election/fitness.ts";
 import { UNIT_PROBLEMS, UNIT_STATES, type UnitReport } from "../../supervisor/units/unit_status.ts";
+import { DrbdStatus } from "../../supervisor/drbd/status.ts";
 
 type OwnFields = Pick<
   NodeStatus,
@@ -222,6 +223,7 @@ const Status = v.object({
   awaitedDisks: orAbsent(
     validItems(v.object({ ...HeldDisk.entries, master: Printable }), MAX_DETAILS),
   ),
+  drbd: orAbsent(DrbdStatus),
   virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),

@@ -1,6 +1,7 @@
 import type { Problem } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
+import { drbdOf } from "../../config/sections/leader_command.ts";
 import { isIPv4, isIPv6 } from "../../net/ip_address.ts";
 import { hostKey, isLoopback, isWildcard } from "../../net/locality.ts";
 import { missingCapabilities, placeAddresses } from "../../supervisor/virtual_ip/addresses.ts";
@@ -32,6 +33,7 @@ export async function checkService(
       ...at(KEYS.serviceAddress, addressProblems(installation)),
       ...at(KEYS.taskmanagerForward, forwardProblems(installation, isLocal)),
       ...at(KEYS.virtualIp, ips.problems),
+      ...at(KEYS.jobmanagerDrbd, drbdProblems(installation)),
     ],
     warnings: [
       ...at(KEYS.serviceAddress, addressWarnings(installation)),
@@ -43,6 +45,12 @@ export async function checkService(
 function masterHosts({ loaded: { configuration }, masters }: Installation): string[] {
   const isStandalone = configuration.highAvailability.mode.kind === "none";
   return isStandalone ? [configuration.jobmanager.rpcAddress] : masters.map(({ host }) => host);
+}
+
+/** One master is left after the removal of a lost host. */
+function* drbdProblems({ loaded, masters }: Installation): Generator<string> {
+  if (drbdOf(loaded.configuration.jobmanager.command) === undefined || masters.length <= 2) return;
+  yield `supports two masters, but there are ${masters.length}; make the third host a witness (init --witness)`;
 }
 
 function* addressProblems(installation: Installation): Generator<string> {

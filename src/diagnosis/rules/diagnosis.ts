@@ -1,5 +1,6 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
+import { DRBD_DEGRADED, DRBD_OUTAGE_RULES, DRBD_UNSAFE } from "./drbd_rules.ts";
 import { DRIFT_RULES } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
@@ -39,6 +40,7 @@ const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 /** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
   DISK_HELD,
+  ...DRBD_OUTAGE_RULES,
   ...PROTECTION_RULES,
   ZOOKEEPER_DISK,
   NAME_SERVICE,
@@ -55,6 +57,8 @@ export const RULES: readonly Rule[] = [
   ...HOST_RULES,
   ...FILES_RULES,
   ...MASTER_RULES,
+  DRBD_DEGRADED,
+  DRBD_UNSAFE,
   RESTART_WOULD_FAIL,
   ...MAINTENANCE_RULES,
   FAILSAFE_OFF,

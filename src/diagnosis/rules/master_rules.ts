@@ -250,7 +250,7 @@ function hasOtherObstacle(master: AnsweringMaster): boolean {
   const { cannotLead, virtualIpProblem, fitness, command } = master.status;
   return isConnected(master.status) && !isCoolingDown(master) && command?.reason === undefined &&
     !hasUnusableRunDirectory(master.status.hostProblems) &&
-    cannotLead !== undefined && fitness?.code !== "state-access" &&
+    cannotLead !== undefined && fitness?.code !== "state-access" && fitness?.code !== "replica" &&
     !(fitness?.code === "address" && virtualIpProblem !== undefined);
 }
 

@@ -57,6 +57,12 @@ export async function checkTargetVersion(
     // A broken installation must remain replaceable, but cannot say which keys it uses.
     : target.errors.flatMap((line) => /(masterd\.[\w.-]+): unknown key/.exec(line)?.[1] ?? []);
   if (ignored.length === 0) return;
+  if (ignored.includes(KEYS.jobmanagerDrbd.name)) {
+    throw new OperationError(
+      `That version lacks ${KEYS.jobmanagerDrbd.name}, so it would never promote the resource. Not even --force installs it.`,
+      { exitCode: EXIT_CONFIGURATION },
+    );
+  }
   const fact = `That version ignores settings that are in use: ${ignored.join(", ")}.`;
   if (isForced) return warn(`[WARN] ${fact}`);
   throw new OperationError(

@@ -12,6 +12,8 @@ import { FEED_INTERVAL_MS } from "../../supervisor/watchdog/timing.ts";
 import { type DaemonSettings, instanceName } from "../daemons/settings.ts";
 import { configuredMasters, configuredServers, configuredWorkers, type Host } from "../host.ts";
 import type { UnitNeeds } from "./unit_file.ts";
+import { drbdOf } from "../../config/sections/leader_command.ts";
+import { drbdUnit } from "../../supervisor/drbd/setup.ts";
 
 export const LOW_PORT_CAPABILITY = "CAP_NET_BIND_SERVICE";
 /** For daemons without a lease. */
@@ -40,6 +42,7 @@ export async function unitNeeds(
   const { configuration } = loaded;
   const { isManaged, highAvailability: { mode }, jobmanager, service } = configuration;
   const { homeDir, confDir, program } = settings;
+  const drbd = drbdOf(jobmanager.command);
   const isHere = ({ host }: { host: Host }) => isOwnHost(host, settings);
   const zooCfg = await ownZooCfg(configuration, settings);
   const servers = zooCfg ? await configuredServers(settings) : [];
@@ -64,6 +67,7 @@ export async function unitNeeds(
       ],
       ...configuredNeeds(configuration, { zooCfg, webPort: port }),
       releaseUnit: releaseUnitKind(configuration),
+      ...drbd && { after: drbdUnit(drbd, "service") },
       commandUser: jobmanager.command?.user,
       ...masterPaths(configuration),
       isOptional: isWorkerHost,

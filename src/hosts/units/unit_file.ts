@@ -37,6 +37,8 @@ export interface UnitNeeds {
   readonly writable?: readonly string[];
   /** Whether a shutdown must stop it before the workers of its host. */
   readonly stopsFirst?: boolean;
+  /** A unit that must start before it, and stop after it. */
+  readonly after?: string;
   /** When a second unit, which waits beside it, closes its session after a crash. */
   readonly releaseUnit?: "always" | "if-frozen";
   /** Whether it gets a unit only if masterd already runs it. */
@@ -102,6 +104,7 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }):
       "After=network-online.target nss-lookup.target remote-fs.target",
     ],
     kind !== "zookeeper" && `After=${["zookeeper.service", ...servers].join(" ")}`,
+    needs.after && `After=${needs.after}`,
     needs.stopsFirst && workers.map((unit) => `After=${unit}`),
     needs.releaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
     machine && `ConditionHost=${machine}`,

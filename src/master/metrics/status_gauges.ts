@@ -6,6 +6,7 @@ import {
   type Role,
 } from "../../api/status.ts";
 import type { StateStatus } from "../../state/status.ts";
+import { isInSync } from "../../supervisor/drbd/rule.ts";
 import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
 import { UNIT_STATES } from "../../supervisor/units/unit_status.ts";
 import type { Reading } from "./gauges.ts";
@@ -77,6 +78,23 @@ export const STATUS_GAUGES: readonly Reading<MeasuredFacts>[] = [
     help: "State of each unit of masterd.jobmanager.units on this master.",
     states: UNIT_STATES,
     units: ({ status }) => status.units ?? [],
+  },
+  {
+    name: "masterd_drbd_in_sync",
+    help:
+      "Whether the DRBD replicas are in sync, and this one could take over; 0 means that no failover is possible.",
+    value: ({ status: { drbd } }) => drbd && Number(isInSync(drbd) && drbd.survivesPeer),
+  },
+  {
+    name: "masterd_drbd_synced_ratio",
+    help: "Progress of the resynchronization of DRBD, from 0 to 1; absent unless one runs.",
+    value: ({ status: { drbd } }) =>
+      drbd?.syncedPercent === undefined ? undefined : drbd.syncedPercent / 100,
+  },
+  {
+    name: "masterd_drbd_suspended",
+    help: "Whether DRBD blocks the writes of this host; absent without DRBD.",
+    value: ({ status: { drbd } }) => drbd && Number(drbd.isSuspended === true),
   },
   {
     name: "masterd_command_memory_bytes",

@@ -16,6 +16,7 @@ export interface Reports {
   hasUnits?: boolean;
   hostCheck?: HostCheckStatus;
   address?: Defect;
+  replica?: Defect;
   watchdog?: DefectText;
   runDirectory?: DefectText & { workedAt: number };
   requiredFile?: DefectText;
@@ -69,6 +70,7 @@ export function defectsOf(reports: Reports): Defect[] {
     { level: "barred", cause: "host", ...reports.watchdog };
   return [
     unfenced,
+    reports.replica,
     spellingDefect(reports),
     electedWithoutDisk,
     ...hindering,

@@ -1,6 +1,7 @@
 import * as v from "valibot";
 import { SessionText } from "../../zookeeper/relay/session_text.ts";
 import type { CleanupCall, HookCall, RelayedEnsemble } from "../command_options.ts";
+import { RESOURCE_NAME } from "../drbd/setup.ts";
 import { UNIT_NAME } from "../units/unit_name.ts";
 import { isWorkloadId } from "../workload/workload.ts";
 import { Amount, Count, Finite } from "../../base/schema.ts";
@@ -33,6 +34,7 @@ const HookFields = v.object({
   environment: Variables,
   cwd: Text,
   units: v.optional(v.array(v.pipe(Text, v.regex(UNIT_NAME)))),
+  drbd: v.optional(v.pipe(Text, v.regex(RESOURCE_NAME))),
   sparesDiskUsers: v.optional(Flag),
 });
 const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));

@@ -1,6 +1,8 @@
+import { abortAfter } from "../../base/async/time_limit.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import type { Logger } from "../../base/log/logger.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
 import type { Cleanup, HookCall } from "../command_options.ts";
+import { HostResource } from "../drbd/resource.ts";
 import { cleanUpUnits, killUnits } from "../units/cleanup.ts";
 import { HostUnits } from "../units/host_units.ts";
 import type { UnitSystem } from "../units/system.ts";
@@ -52,7 +54,7 @@ export async function runAfterStop(
 ): Promise<Remains | undefined> {
   const { afterStop } = workload;
   if (!afterStop?.units) return await runAfterStopHook(workload, options);
-  const { units, argv, timeoutMs, sparesDiskUsers } = afterStop;
+  const { units, argv, drbd, timeoutMs, sparesDiskUsers } = afterStop;
   const deadline = monotonicNow() + timeoutMs;
   const leftMs = (): number => Math.max(1, Math.round(deadline - monotonicNow()));
   const endUnits = (hasHook: boolean): Promise<Remains | undefined> =>
@@ -63,17 +65,26 @@ export async function runAfterStop(
       logger: options.logger,
     });
   let remains = await endUnits(argv !== undefined);
+  let failed: Remains | undefined;
   if (argv !== undefined) {
-    const failed = await runAfterStopHook({
+    failed = await runAfterStopHook({
       ...workload,
       afterStop: { ...afterStop, timeoutMs: leftMs() },
     }, options);
     // The hook may have ended a container that kept a mount busy.
     if (remains && monotonicNow() < deadline) remains = await endUnits(false);
-    if (failed?.hasSurvivor || !remains) return failed;
+    if (failed?.hasSurvivor) return failed;
   }
+  if (drbd !== undefined) remains ??= await demote(drbd, leftMs());
   if (remains) options.logger.error("the cleanup of the units failed", { reason: remains.reason });
-  return remains;
+  return remains ?? failed;
+}
+
+function demote(resource: string, ms: number): Promise<Remains | undefined> {
+  return abortAfter({ ms }, (signal) => new HostResource(resource).demote(signal)).then(
+    () => undefined,
+    (error) => ({ kind: "hook-failed", reason: describeError(error), isUnderWay: true }),
+  );
 }
 
 async function runAfterStopHook(
@@ -136,17 +147,19 @@ export async function cleanUpWorkload(
 }
 
 /** Whether a cleanup has a part that no guard can enforce. */
-export function needsMoreThanKill({ argv, units }: Partial<Cleanup> = {}): boolean {
+export function needsMoreThanKill({ argv, units, drbd }: Partial<Cleanup> = {}): boolean {
   const members = units ? new HostUnits(units).members : [];
-  return argv !== undefined || members.some(({ kind }) => kind === "mount" || kind === "resource");
+  return (argv ?? drbd) !== undefined ||
+    members.some(({ kind }) => kind === "mount" || kind === "resource");
 }
 
 /**
  * Gives the workload of a dead daemon the hook of the current configuration, in which the operator may have corrected
- * or removed it. The units to end remain those that were started.
+ * or removed it. The units and the DRBD resource remain those that were started.
  */
 export function withCurrentHook(workload: Workload, current: Cleanup | undefined): Workload {
-  const { units, timeoutMs = 0, environment = {} } = workload.afterStop ?? {};
+  const { units, drbd, timeoutMs = 0, environment = {} } = workload.afterStop ?? {};
   if (!units && !current?.argv) return { ...workload, afterStop: undefined };
-  return { ...workload, afterStop: { timeoutMs, ...current, units, environment, cwd: Deno.cwd() } };
+  const afterStop = { timeoutMs, ...current, units, environment, cwd: Deno.cwd() };
+  return { ...workload, afterStop: drbd ?? current?.drbd ? { ...afterStop, drbd } : afterStop };
 }

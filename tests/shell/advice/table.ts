@@ -29,6 +29,7 @@ export const TABLE: Table = {
   rows: [...PROGRAM_ROWS, ...ELECTION_ROWS, ...FILES_ROWS],
   elsewhere: {
     "integration/cli/znode_test.ts": ["wrong-acl", "zombie-in-queue"],
+    "vm/drbd.sh": ["drbd-no-replica"],
     "packages/unit_fit.sh": ["unit-mismatch"],
     "packages/unit_cases/cases/operations.sh": ["drop-in-outdated", "unit-unprotected"],
     "packages/advice.sh": [
@@ -49,6 +50,7 @@ export const TABLE: Table = {
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
+    drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe
     disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
   `.trim().split(/\s+/),
 };

@@ -30,6 +30,7 @@ Deno.test("conf/flink-conf.yaml is valid with all its examples uncommented", asy
     assert.deepEqual(own.filter((name) => !loaded.places.has(name)), [
       KEYS.jobmanagerUnits.name,
       KEYS.jobmanagerForceUnmount.name,
+      KEYS.jobmanagerDrbd.name,
     ]);
     assert.deepEqual(loaded.configuration.jobmanager.command?.argv, [
       "java",

@@ -147,6 +147,46 @@ Program and addresses:
     remedy: >-
       Run `masterd check-config` on that host, and fix what it reports.
 
+DRBD:
+  drbd-blocked:
+    meaning: >-
+      DRBD blocks the writes of the leader. After the loss of its peer, the leader must record in
+      ZooKeeper that the other replica falls behind, and ZooKeeper does not answer.
+    remedy: >-
+      Repair the replication link or ZooKeeper. Do not run `drbdadm resume-io`: the other host could
+      then be promoted without the new writes. A leader that loses its lease meanwhile cannot
+      unmount, so its watchdog resets it.
+  drbd-split-brain:
+    meaning: >-
+      Each replica has writes that the other lacks, so DRBD does not connect them, and no failover
+      is possible. This is expected when a host returns after `masterd promote-replica --force`.
+    remedy: >-
+      Decide which replica to give up, normally the one that masterd does not use, and copy what you
+      need from it. On its host, run `drbdadm disconnect RESOURCE` and
+      `drbdadm connect --discard-my-data RESOURCE`. Then run `drbdadm adjust RESOURCE` on the other.
+  drbd-no-replica:
+    meaning: >-
+      No running master is known to have all acknowledged writes, so none leads. This is also the
+      case when only one host has returned from a power cut of both.
+    remedy: >-
+      Start the other host, and connect the replicas; the service then returns by itself. If the
+      other replica is lost for good, `masterd promote-replica` shows what you would lose, and
+      promotes this one with `--force`.
+  drbd-degraded:
+    meaning: >-
+      The replicas are disconnected or resynchronizing, or one has lost its disk. The service would
+      not survive the loss of the host with the current replica.
+    remedy: >-
+      Wait for the end of a resynchronization. Otherwise repair the host, its disk or the link, and
+      run `drbdadm adjust RESOURCE` on both hosts.
+  drbd-unsafe:
+    meaning: >-
+      The resource lacks a setting that setup demands, or is down. If that could lose data, the
+      master does not promote it.
+    remedy: >-
+      Make the change that the finding names, on each of those hosts. The master notices it within
+      ten seconds.
+
 Election:
   failback-suspended:
     meaning: >-

@@ -166,6 +166,7 @@ collectGarbage:
 failsafeState: null
 failsafe: null
 takeover: null
+promoteReplica: null
 registerWorker: null
 heartbeat: null
 unregisterWorker: null

@@ -28,6 +28,7 @@ export const INIT: Declaration = {
       placeholder: "UNIT",
       summary: "systemd service or mount to run instead of a command; can be repeated",
     },
+    "drbd": text("RESOURCE", "DRBD resource that the leader promotes before those units"),
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),
     "check": text("CHECK", "Host check on all masters; without a command, there are no workers"),
     "validate": text("COMMAND", "Tests the files of that command before a planned change"),
@@ -70,6 +71,10 @@ export const INIT: Declaration = {
     [
       "init host1 host2 host3 --secure --unit nginx --virtual-ip 10.0.0.9/24",
       "Fail over a systemd unit",
+    ],
+    [
+      "init host1 host2 --witness host3 --watchdog --drbd r0 --unit srv.mount --unit mariadb",
+      "Fail over a database on a replicated disk",
     ],
     [
       "init host1 host2 --witness host3 --secure --virtual-ip 10.0.0.9/24 --check 80",

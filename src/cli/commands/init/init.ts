@@ -57,6 +57,7 @@ import { chooseKey, requireAdmission, securePlan, warnIfOpen } from "./security.
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
+  "drbd": KEYS.jobmanagerDrbd,
   "ready": KEYS.jobmanagerReady,
   "check": KEYS.hostCheck,
   "validate": KEYS.jobmanagerValidate,

@@ -22,7 +22,8 @@ import { planAndSwitchOver } from "../../../switchover/planned_switchover.ts";
 import { switchoverText } from "../../../switchover/switchover_text.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
-import { followUnits } from "../../../switchover/target_check.ts";
+import { drbdOf } from "../../../config/sections/leader_command.ts";
+import { askStatus, followUnits } from "../../../switchover/target_check.ts";
 
 const SERVER_LIMIT_MS = 3000;
 
@@ -97,6 +98,8 @@ export async function enter(
     reason: request.reason ?? options.text("reason") ?? before?.reason ?? null,
   };
   const isForced = options.flag("force");
+  const problem = isForced ? undefined : await replicaProblem(state, request);
+  if (problem !== undefined) return { kind: "refused", problem, ignoresForce: true };
   const skipsValidation = options.flag("no-validate");
   const isTimeoutExplicit = options.text("timeout") !== undefined;
   await using clock = configuration.jobmanager.command?.units && !isTimeoutExplicit
@@ -131,6 +134,23 @@ export async function enter(
       printError(printable(text));
     },
   });
+}
+
+/** A leader whose own replica is not complete reads and writes through the standby. */
+async function replicaProblem(
+  { leader }: MaintenanceState,
+  { name, configuration, signal }: Request,
+): Promise<string | undefined> {
+  if (!drbdOf(configuration.jobmanager.command) || leader === undefined) return undefined;
+  const { masters } = await loadConfiguredCluster(configuration);
+  const isStandby = !findMaintenance([{ name }], leader.participant) &&
+    masters.some(({ host, linePort: port }) =>
+      findMaintenance([{ name }], formatAddress({ host, port }))
+    );
+  const status = isStandby ? await askStatus(configuration, leader.participant, { signal }) : null;
+  if (!status?.drbd || status.drbd.disk === "UpToDate") return undefined;
+  return `the service needs its replica of ${status.drbd.resource}, because that of ${leader.participant} is ` +
+    `${status.drbd.disk}. With --force, a stop of that host also stops the service`;
 }
 
 async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request): Promise<Result> {

@@ -220,6 +220,11 @@ function unitTable(snapshot: ClusterSnapshot, style: Style): string[] {
         : status.units?.find(({ name }) => name === unit)?.state
     ),
   ]);
+  const resource = masters.find(({ status }) => status.drbd)?.status.drbd?.resource;
+  if (resource !== undefined) {
+    const states = masters.map(({ status: { drbd } }) => drbd && `${drbd.role}, ${drbd.disk}`);
+    rows.unshift([`DRBD ${resource}`, ...states]);
+  }
   return rows.length === 0
     ? []
     : [table(["UNIT", ...masters.map(({ name }) => name)], rows, styledTitles(style))];
@@ -374,6 +379,7 @@ function masterJson(master: MasterSnapshot, snapshot: ClusterSnapshot) {
     commandPid: command?.pid,
     units: answer.status.units,
     unitStep: answer.status.unitStep,
+    drbd: answer.status.drbd,
     protection: command?.protection,
     commandMemoryBytes: command?.memoryBytes,
     ...facts,

@@ -16,6 +16,26 @@ if [ "$(id -u)" = 0 ] || sudo -n -k true 2>/dev/null; then echo "HasRoot=yes"; f
 has_noauto() { systemctl cat -- "$1" 2>/dev/null | grep -q '^Options=.*\bnoauto\b'; }
 path_of() { systemd-escape --unescape --path -- "${1%.mount}"; }
 
+# Prints the DRBD resource below a mount, unless that has a quorum, or fencing with a handler other than masterd's.
+unfenced_drbd() (
+  PATH=${PATH}:/usr/sbin:/sbin
+  command -v drbdadm >/dev/null || exit 0
+  source=$(systemctl show --value -p What -- "$1")
+  devices=$(echo "${source}" && readlink -f -- "${source}" && lsblk -nslpo NAME -- "${source}" 2>/dev/null)
+  case ${devices} in */dev/drbd*) ;; *) exit 0 ;; esac
+  for name in $(drbdadm sh-resources 2>/dev/null); do
+    { drbdadm sh-dev "${name}" && drbdadm sh-minor "${name}" | sed 's,^,/dev/drbd,'; } 2>/dev/null | grep -qxF "${devices}" ||
+      case ${source}/ in "/dev/drbd/by-res/${name}/"*) ;; *) continue ;; esac
+    settings=$(drbdadm --dry-run up "${name}" 2>/dev/null && drbdadm --dry-run fence-peer "${name}" 2>/dev/null)
+    case ${settings} in
+    *--quorum=majority* | *--quorum=all* | *--quorum=[2-9]*) ;;
+    */run/masterd-drbd/*) echo "${name}" ;;
+    *--fencing=resource*"sh -c "*) ;;
+    *) echo "${name}" ;;
+    esac
+  done
+)
+
 names_and_paths() {
   for unit; do
     printf '%s\n' "${unit}"
@@ -50,6 +70,7 @@ for unit; do
     echo "Automount=$(systemctl show --value -p LoadState -- "${unit%.mount}.automount")"
     # The next boot applies an edit that systemd has not read yet.
     echo "FstabOptions=$(findmnt --fstab --nocanonicalize --noheadings --first-only -o OPTIONS --mountpoint "$(path_of "${unit}")")"
+    if [ -e /etc/drbd.conf ]; then echo "UnfencedDrbd=$(unfenced_drbd "${unit}")"; fi
     ;;
   esac
   grep -lsE '^[[:space:]]*Condition[A-Za-z]+[[:space:]]*=[[:space:]]*$' "/etc/systemd/system/${unit}.d"/*.conf \

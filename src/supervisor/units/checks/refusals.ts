@@ -12,6 +12,8 @@ import type { UnitFacts } from "./facts.ts";
 export interface UnitPlan {
   units: readonly string[];
   afterStop?: Argv;
+  /** The resource of masterd.jobmanager.drbd. */
+  drbd?: string;
   savedPaths: readonly string[];
   /** `init` was told neither to use a watchdog nor to do without. */
   lacksWatchdogChoice?: boolean;
@@ -50,7 +52,7 @@ export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {
         ofDependencies(unit, plan));
     if (strict) return [{ unit: name, detail: strict }];
     const detail = ofVitalUnits(name, facts) ?? ofIdentity(unit) ?? ofContainers(unit, plan) ??
-      ofControl(unit, member) ??
+      ofControl(unit, member) ?? ofReplication(unit, plan) ??
       (isTolerated ? undefined : ofNewUnit(unit, member));
     if (detail === undefined) return [];
     return [{
@@ -94,6 +96,13 @@ function ofContainers(
     : `${engine} rm --force ${engine === "podman" ? "--ignore --time 0 " : ""}${container}`;
   return `uses ${client}, so its containers can outlive its cgroup and systemctl stop; kill them with --after-stop '${hook}' ${HOOK_KEY}` +
     (engine === "podman" ? ", or run them with --cgroups=split" : "");
+}
+
+/** Without fencing or a quorum, DRBD lets a stale replica be promoted. */
+function ofReplication({ UnfencedDrbd }: UnitProperties, { drbd }: UnitPlan): string | undefined {
+  if (!UnfencedDrbd || UnfencedDrbd === drbd) return undefined;
+  const remedy = drbd ? "" : `add --drbd ${UnfencedDrbd} (masterd.jobmanager.drbd), or `;
+  return `is on the DRBD resource ${UnfencedDrbd}, so a failover to a stale replica can lose data; ${remedy}give that resource fencing or a quorum of its own`;
 }
 
 /** Whether masterd alone decides when the unit runs. */

@@ -20,7 +20,7 @@ import type { UnitProblem } from "../unit_status.ts";
 import { readUnitFacts } from "./facts.ts";
 import { type UnitPlan, unitRefusals } from "./refusals.ts";
 
-export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "savedPaths"> {
+export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "drbd" | "savedPaths"> {
   confDir: string;
 }
 

@@ -1,0 +1,45 @@
+import { drbdOf } from "../../../config/sections/leader_command.ts";
+import { PROMOTE_PATH } from "../../../master/takeover_calls.ts";
+import { hasData } from "../../../supervisor/drbd/rule.ts";
+import { discardAdvice } from "../../../supervisor/drbd/status.ts";
+import type { CommandContext } from "../../command_context.ts";
+import {
+  type Attempt,
+  findLocalMaster,
+  NO_MASTER,
+  requestLeadership,
+  type Result,
+  runAttempt,
+} from "./local_request.ts";
+
+/** Lets the master of this host lead with a replica that may be stale, and waits until it serves. */
+export function promoteReplica(context: CommandContext): Promise<number> {
+  return runAttempt(context, { withoutZooKeeper: "there is no DRBD resource", act: promote });
+}
+
+async function promote(attempt: Attempt): Promise<Result> {
+  const refused = (message: string): Result => ({ outcome: "refused", message });
+  if (!drbdOf(attempt.configuration.jobmanager.command)) {
+    return refused("masterd.jobmanager.drbd is not set");
+  }
+  const { master } = await findLocalMaster(attempt);
+  const drbd = master?.status.drbd;
+  if (master === undefined || drbd === undefined) return NO_MASTER;
+  if (drbd.isCurrent) {
+    return {
+      outcome: "done",
+      message: `${master.name} has a current replica; nothing was changed`,
+    };
+  }
+  const fact = `${master.name} cannot lead: ${drbd.problem}`;
+  if (!attempt.isForced) {
+    return refused(
+      hasData(drbd)
+        ? `${fact}. If the other replica is lost for good, add --force. That gives up all writes that only it has`
+        : `${fact}. Not even --force promotes it`,
+    );
+  }
+  const message = `${master.name} leads, although ${drbd.problem}.\n` +
+    `The other host cannot lead until you discard its changes. ${discardAdvice(drbd.resource)}.`;
+  return await requestLeadership(master, { ...attempt, path: PROMOTE_PATH, message });
+}

@@ -1,0 +1,148 @@
+/** Findings about the DRBD resource of masterd.jobmanager.drbd. */
+
+import { listed } from "../../base/text/phrases.ts";
+import { hasData, isConnected, isInSync } from "../../supervisor/drbd/rule.ts";
+import { discardAdvice, type DrbdStatus } from "../../supervisor/drbd/status.ts";
+import { answering, type ClusterSnapshot, isConnected as hasZooKeeper } from "../snapshot.ts";
+import type { MasterStatus } from "../collect/master_status.ts";
+import { type Rule, rule, some, WAIT } from "./finding.ts";
+
+interface Reported extends DrbdStatus {
+  name: string;
+  status: MasterStatus;
+}
+
+export const DRBD_OUTAGE_RULES: readonly Rule[] = [
+  rule({
+    name: "drbd-blocked",
+    severity: "critical",
+    isTransient: true,
+    when: (snapshot) =>
+      replicasOf(snapshot).find(({ isSuspended, role }) => isSuspended && role === "Primary"),
+    sentence: (replica) =>
+      `Writes to ${replica.resource} are blocked on ${replica.name}` +
+      (isConnected(replica) || hasZooKeeper(replica.status)
+        ? ` (${stateText(replica)})`
+        : ", because it reaches neither its peer nor ZooKeeper"),
+    advice: (replica) =>
+      isConnected(replica) || hasZooKeeper(replica.status)
+        ? `${WAIT} read the log of that master, and \`journalctl -k -g drbd\` on its host`
+        : "Repair the replication link or ZooKeeper; either one lets the writes continue",
+    explains: ["drbd-degraded"],
+  }),
+  rule({
+    name: "drbd-split-brain",
+    severity: "critical",
+    includesMaintenance: true,
+    isTransient: true,
+    when: (snapshot) => {
+      const diverged = replicasOf(snapshot).filter((one) =>
+        one.hasOwnChanges && hasData(one) && !isConnected(one)
+      );
+      return diverged.length > 1 ? diverged : undefined;
+    },
+    sentence: (replicas) => {
+      const current = replicas.find(({ isCurrent }) => isCurrent);
+      return `${replicas[0]!.resource} has a split brain: ${
+        listed(replicas.map(({ name }) => name))
+      } each have writes that the other lacks, so no failover is possible` +
+        (current ? `; masterd uses the replica of ${current.name}` : "");
+    },
+    advice: ([first]) => `Save what you need of both. ${discardAdvice(first!.resource)}`,
+    explains: ["drbd-degraded"],
+  }),
+  rule({
+    name: "drbd-no-replica",
+    kind: "no-leader",
+    severity: "critical",
+    isTransient: true,
+    // A master that does not answer here may lead.
+    when: (snapshot) => {
+      const replicas = replicasOf(snapshot);
+      const isStuck = snapshot.election.queue?.length === 0 &&
+        replicas.every(({ isCurrent }) => !isCurrent);
+      return isStuck ? some(replicas) : undefined;
+    },
+    sentence: (replicas) =>
+      `There is no leader, because no running master is known to have current data: ${
+        problemsOf(replicas)
+      }`,
+    advice: (replicas) => adviceOf(replicas.find(hasData) ?? replicas[0]!),
+    explains: ["no-leader", "drbd-degraded"],
+  }),
+];
+
+export const DRBD_DEGRADED: Rule = rule({
+  name: "drbd-degraded",
+  kind: "master-not-ready",
+  severity: "warning",
+  isTransient: true,
+  when: (snapshot) => {
+    const replicas = replicasOf(snapshot);
+    // Before the first promotion there is no record, and a stopped program writes nothing.
+    const isWritten = replicas.some(({ role }) => role === "Primary");
+    const isDegraded = replicas.some((one) => !isInSync(one) || isWritten && !one.survivesPeer);
+    return isDegraded ? replicas : undefined;
+  },
+  sentence: (replicas) => {
+    const view = replicas.find(({ role }) => role === "Primary") ?? replicas[0]!;
+    const stale = replicas.filter(({ isCurrent }) => !isCurrent);
+    return `No failover is possible: ${view.resource} ${conditionOf(replicas)} ` +
+      `(${stateText(view)} on ${view.name})${stale.length > 0 ? `; ${problemsOf(stale)}` : ""}`;
+  },
+  advice: (replicas) => {
+    const { resource } = replicas[0]!;
+    if (replicas.some(isResynchronizing)) {
+      return "Wait for its end, and stop neither host until then";
+    }
+    if (replicas.every(isInSync)) {
+      return `${WAIT} check that the masters reach ZooKeeper, and the web ports of each other`;
+    }
+    return `Repair the host, its disk or the link, and run \`drbdadm adjust ${resource}\` on both hosts. ` +
+      "`journalctl -k -g drbd` shows the cause";
+  },
+});
+
+export const DRBD_UNSAFE: Rule = rule({
+  name: "drbd-unsafe",
+  severity: "warning",
+  isLong: true,
+  when: (snapshot) => some(replicasOf(snapshot).filter(({ unsafe }) => unsafe?.length)),
+  sentence: (replicas) =>
+    `DRBD cannot fail over safely: ${
+      replicas.flatMap(({ name, resource, unsafe = [] }) =>
+        unsafe.map((problem) => `on ${name}, ${resource} ${problem}`)
+      ).join("; ")
+    }`,
+  advice: () => "Correct that on each of those hosts",
+});
+
+/** As in /proc/drbd. */
+function stateText({ connection, disk, peerDisk }: DrbdStatus): string {
+  return `${connection}, ${disk}/${peerDisk}`;
+}
+
+function replicasOf(snapshot: ClusterSnapshot): Reported[] {
+  return answering(snapshot).flatMap(({ name, status }) =>
+    status.drbd ? [{ ...status.drbd, name, status }] : []
+  );
+}
+
+function isResynchronizing({ connection }: DrbdStatus): boolean {
+  return /Sync|BitMap/.test(connection);
+}
+
+function conditionOf(replicas: readonly Reported[]): string {
+  if (replicas.every(isInSync)) return "is in sync, but the masters have not confirmed that yet";
+  if (!replicas.some(isResynchronizing)) return "is not replicated";
+  const percent = replicas.find(({ syncedPercent }) => syncedPercent !== undefined)?.syncedPercent;
+  return `is resynchronizing${percent === undefined ? "" : `, ${Math.floor(percent)} % done`}`;
+}
+
+function problemsOf(replicas: readonly Reported[]): string {
+  return replicas.map(({ name, problem }) => `on ${name}, ${problem}`).join("; ");
+}
+
+function adviceOf({ name, status }: Reported): string {
+  return `For ${name}: ${status.cannotLeadAdvice ?? "read its log"}`;
+}

@@ -1,0 +1,312 @@
+/**
+ * Applies rule.ts for one master: it observes the replica, promotes it, answers DRBD's handler, and keeps the record
+ * while it leads. It has no timers; steps.ts calls its steps.
+ *
+ * Each write of the record checks the leader's latch node and the version that was read before the state of DRBD. So
+ * neither a former leader nor a late "both" can undo a write on which a handler has relied.
+ * @module
+ */
+
+import { AnySignal } from "../../base/async/any_signal.ts";
+import { KeyedQueue } from "../../base/async/keyed_queue.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import type { Logger } from "../../base/log/logger.ts";
+import type { Defect } from "../../election/fitness.ts";
+import { isHeld, type Leadership } from "../../election/leadership.ts";
+import type { RecordStore } from "./record.ts";
+import type { Resource } from "./resource.ts";
+import * as RULES from "./rule.ts";
+import { hasData, hasPeer, isConnected, isInSync } from "./rule.ts";
+import type { ReplicaFacts, ReplicaRecord, ReplicaState } from "./rule.ts";
+import type { Setup } from "./setup.ts";
+import { type DrbdStatus, explainRefusal } from "./status.ts";
+
+export interface ReplicaOptions {
+  host: string;
+  resource: Resource;
+  store: RecordStore;
+  /** The host of the other master, if conf/masters names exactly one. */
+  peer: () => string | undefined;
+  /** Undefined if that master is silent. Unless it `isExpected` to answer, that is noticed almost immediately. */
+  askPeer: (
+    options: { isExpected: boolean; signal: AbortSignal },
+  ) => Promise<DrbdStatus | undefined>;
+  logger: Logger;
+  /** The model test weakens them. */
+  rules?: typeof RULES;
+}
+
+interface Term {
+  leadership: Leadership;
+  ended: AbortSignal;
+  /** The rule has allowed a promotion in this term, so no other host has written since. */
+  isPromoted?: boolean;
+  /** The last write of this term, if ZooKeeper has acknowledged it. */
+  written?: ReplicaRecord;
+}
+
+type Wanted = Pick<ReplicaRecord, "only" | "isForced">;
+
+/** An operator's consent ends if this master is not elected within this time. */
+const CONSENT_MS = 120_000;
+
+export class Replica {
+  readonly #options: ReplicaOptions;
+  readonly #rules: typeof RULES;
+  readonly #queue = new KeyedQueue();
+  #term: Term | undefined;
+  #setup: Setup | undefined;
+  #state: ReplicaState | undefined;
+  /** Replaced when the replicas are not in sync. */
+  #sync = {};
+  #record: ReplicaRecord | undefined;
+  #newest: ReplicaRecord | undefined;
+  #saved: ReplicaRecord | undefined;
+  /** It covers only the loss that the operator was told of, so it ends with the next record. */
+  #consent: { serial: number | undefined; until: number } | undefined;
+
+  constructor(options: ReplicaOptions) {
+    this.#options = options;
+    this.#rules = options.rules ?? RULES;
+    this.#newest = this.#saved = options.store.readNewest();
+  }
+
+  get status(): DrbdStatus {
+    const facts = this.#observe();
+    const { problems = [], hasOwnChanges } = this.#setup ?? {};
+    const problem = this.#isServing(facts.state) && facts.state.disk === "UpToDate"
+      ? undefined
+      : this.#refusal(facts)?.reason;
+    return {
+      resource: this.#options.resource.name,
+      ...facts.state,
+      isCurrent: problem === undefined,
+      survivesPeer: this.#rules.mayLeadAlone(facts).kind !== "refused",
+      ...problem && { problem },
+      ...problems.length > 0 && { unsafe: problems },
+      ...hasOwnChanges && { hasOwnChanges },
+      ...this.#newest && { record: this.#newest },
+    };
+  }
+
+  get defect(): Defect | undefined {
+    const facts = this.#observe();
+    const { state } = facts;
+    const isServing = this.#isServing(state);
+    if (isServing && state.disk === "UpToDate") return undefined;
+    const obstacle = !isServing && this.#unsafeSetting ||
+      (this.#hasConsent(state) ? undefined : this.#refusal(facts));
+    // A primary without a disk serves through its peer, until that can take over.
+    const level = isServing && state.peerDisk === "UpToDate" ? "failing" : "barred";
+    return obstacle && { level, cause: "host", code: "replica", ...obstacle };
+  }
+
+  /** Keeps the record, and lets the handler succeed, until the result is disposed of. */
+  lead(leadership: Leadership): Disposable {
+    const disposed = new AbortController();
+    const ended = new AnySignal([leadership.lost, disposed.signal]);
+    this.#term = { leadership, ended: ended.signal };
+    return {
+      [Symbol.dispose]: () => {
+        this.#term = undefined;
+        disposed.abort(new Error("the term has ended"));
+        ended[Symbol.dispose]();
+      },
+    };
+  }
+
+  /** Returns when this replica is primary, and the record is right for the writes that follow. Only for a leader. */
+  async promote(signal: AbortSignal): Promise<void> {
+    const term = this.#term!;
+    using either = new AnySignal([signal, term.ended]);
+    await this.inspect(either.signal);
+    if (!this.#isServing(this.#observe().state)) await this.#becomePrimary(term, either.signal);
+    await this.#update(term, () => this.#wanted(term), either.signal);
+  }
+
+  /** Lets this replica be promoted although it may be stale. Returns why that is refused. */
+  async accept(signal: AbortSignal): Promise<string | undefined> {
+    const peer = await this.#askPeer({ isExpected: true, signal });
+    const facts = this.#observe();
+    if (!hasData(facts.state)) return this.#refusal(facts)!.reason;
+    if (peer?.isCurrent) return "the other master is running, and has a current replica";
+    if (this.#unsafeSetting) return this.#unsafeSetting.reason;
+    this.#consent = { serial: this.#newest?.serial, until: monotonicNow() + CONSENT_MS };
+  }
+
+  /** Call this with each record that is read from ZooKeeper. */
+  see(record: ReplicaRecord | undefined): void {
+    this.#record = record;
+    this.#observe();
+  }
+
+  async inspect(signal: AbortSignal): Promise<void> {
+    this.#setup = await this.#options.resource.inspect(signal);
+  }
+
+  /** Call this often. It never waits, so that a handler gets its refusal while ZooKeeper is away. */
+  answerHandlers(): void {
+    const { resource, host } = this.#options;
+    // The state must be newer than the requests.
+    const requests = resource.requests();
+    const { state } = this.#observe();
+    const term = this.#term && isHeld(this.#term.leadership) ? this.#term : undefined;
+    for (const request of requests) {
+      if (term?.written?.only === host) resource.answer(request, true);
+      else if (!term || !this.#isServing(state) || isConnected(state)) {
+        resource.answer(request, false);
+      }
+    }
+  }
+
+  /** Call this often. */
+  async keepRecord(): Promise<void> {
+    const term = this.#term;
+    if (term === undefined || term.ended.aborted || this.#wanted(term) === undefined) return;
+    await this.#update(term, () => this.#wanted(term), term.ended);
+    this.answerHandlers();
+  }
+
+  /** Continues the writes that the record allows, if no handler has. DRBD calls that once, and waits ten minutes. */
+  async resumeWrites(): Promise<void> {
+    const { resource, host } = this.#options;
+    const term = this.#term;
+    // In the queue, so that the record names this host until the call has ended.
+    await this.#queue.run("", async () => {
+      const { state } = this.#observe();
+      if (term?.written?.only !== host || !isHeld(term.leadership)) return;
+      if (state.isSuspended && state.disk === "UpToDate" && state.peerDisk === "DUnknown") {
+        await resource.resume(term.ended);
+      }
+    });
+  }
+
+  /** The target of a resynchronization finishes first. Until the primary knows, it can go on alone without a handler. */
+  async seekProof(signal: AbortSignal): Promise<void> {
+    const { state, hasProof } = this.#observe();
+    if (hasProof || !isInSync(state) || this.#setup?.isUnsafe) return;
+    const sync = this.#sync;
+    const peer = await this.#askPeer({ isExpected: true, signal });
+    this.#observe();
+    if (peer && isInSync(peer) && sync === this.#sync) this.#options.resource.hasProof = true;
+  }
+
+  async saveNewest(): Promise<void> {
+    const newest = this.#newest;
+    if (newest === undefined || JSON.stringify(newest) === JSON.stringify(this.#saved)) return;
+    await this.#options.store.writeNewest(newest);
+    this.#saved = newest;
+  }
+
+  /** A primary without a term keeps the leader from its promotion. A crash before the first unit leaves one. */
+  async demoteStray(signal: AbortSignal): Promise<void> {
+    // In the queue, so that a promotion that begins meanwhile waits for it.
+    await this.#queue.run("", async () => {
+      if (this.#term === undefined) await this.#options.resource.demote(signal);
+    });
+  }
+
+  async #becomePrimary(term: Term, signal: AbortSignal): Promise<void> {
+    const { resource, host, logger } = this.#options;
+    term.isPromoted = false;
+    if (this.#unsafeSetting) throw new Error(this.#unsafeSetting.reason);
+    // DRBD would not ask its peer or the handler about a replica that is primary already.
+    await this.#queue.run("", () => resource.demote(signal));
+    const isConnected = this.#rules.mayPromote(this.#observe()).kind === "connected";
+    if (!isConnected) {
+      await this.#askPeer({ isExpected: false, signal });
+      await this.#update(term, () => {
+        const facts = this.#observe();
+        if (this.#hasConsent(facts.state)) return { only: host, isForced: true };
+        const refusal = this.#refusal(facts);
+        if (refusal) throw new Error(refusal.reason);
+        return { only: host };
+      }, signal);
+    }
+    const isForced = this.#observe().state.disk === "Outdated" && term.written?.isForced === true;
+    await resource.promote({ isForced: isForced && !isConnected, signal });
+    if (isConnected && !hasPeer(this.#observe().state)) {
+      throw new Error("the peer was lost during the promotion");
+    }
+    term.isPromoted = true;
+    logger.info("replica promoted", { resource: resource.name, isConnected });
+  }
+
+  #wanted({ isPromoted }: Term): Wanted | undefined {
+    const { host, peer } = this.#options;
+    const { state } = this.#observe();
+    if (isPromoted) return this.#rules.currentReplicas(state, { host, peer: peer() });
+    return this.#hasConsent(state) ? { only: host, isForced: true } : undefined;
+  }
+
+  /** Calls `decide` after each read. Only a leader writes, so its own last write needs no confirmation. */
+  #update(term: Term, decide: () => Wanted | undefined, signal: AbortSignal): Promise<void> {
+    const { store, logger } = this.#options;
+    const isDone = (wanted: Wanted | undefined): boolean =>
+      wanted === undefined || wanted.only === term.written!.only && !wanted.isForced;
+    return this.#queue.run("", async () => {
+      if (term.written && term.written.serial === this.#record?.serial && isDone(decide())) return;
+      while (true) {
+        signal.throwIfAborted();
+        const { record: old, version } = await store.read(term.leadership, signal);
+        this.see(old);
+        const wanted = decide();
+        if (wanted === undefined) return;
+        const serial = Math.max(old?.serial ?? 0, this.#newest?.serial ?? 0) + 1;
+        const kept = old?.only === wanted.only ? old : undefined;
+        const record = { since: new Date().toISOString(), ...kept, ...wanted, serial };
+        term.written = undefined;
+        if (!await store.write(term.leadership, { record, version }, signal)) continue;
+        this.see(term.written = record);
+        return logger.info("current replicas recorded", { replicas: record.only ?? "both" });
+      }
+    });
+  }
+
+  async #askPeer(
+    options: Parameters<ReplicaOptions["askPeer"]>[0],
+  ): Promise<DrbdStatus | undefined> {
+    const peer = await this.#options.askPeer(options);
+    if (peer?.resource !== this.#options.resource.name) return undefined;
+    this.#newest = this.#rules.newestRecord(this.#observe(), peer.record);
+    return peer;
+  }
+
+  /** Reads the state, and updates what follows from it. */
+  #observe(): ReplicaFacts {
+    const { resource, host } = this.#options;
+    const state = resource.state();
+    const had = resource.hasProof;
+    const has = !this.#setup?.isUnsafe && (isInSync(state) && state.peerRole !== "Primary" ||
+      had && this.#rules.keepsProof(this.#state, state));
+    if (has !== had) resource.hasProof = has;
+    const hasProof = has && (had || resource.hasProof);
+    if (!isInSync(state)) this.#sync = {};
+    this.#state = state;
+    const facts = { host, state, record: this.#record, newest: this.#newest, hasProof };
+    return { ...facts, newest: this.#newest = this.#rules.newestRecord(facts) };
+  }
+
+  #isServing({ role }: ReplicaState): boolean {
+    return role === "Primary" && this.#term?.isPromoted === true;
+  }
+
+  #hasConsent(state: ReplicaState): boolean {
+    const { serial, until = -Infinity } = this.#consent ?? {};
+    return monotonicNow() < until && serial === this.#newest?.serial && hasData(state);
+  }
+
+  #refusal(facts: ReplicaFacts): Pick<Defect, "reason" | "advice"> | undefined {
+    const verdict = this.#rules.mayPromote(facts);
+    const resource = this.#options.resource.name;
+    return verdict.kind === "refused" ? explainRefusal(verdict, { resource, ...facts }) : undefined;
+  }
+
+  get #unsafeSetting(): Pick<Defect, "reason" | "advice"> | undefined {
+    const { isUnsafe = true, problems: [problem = "has not been checked yet"] = [] } =
+      this.#setup ?? {};
+    if (!isUnsafe) return undefined;
+    const reason = `its DRBD resource ${this.#options.resource.name} ${problem}`;
+    return { reason, advice: "Correct that on its host" };
+  }
+}

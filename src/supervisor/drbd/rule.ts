@@ -1,0 +1,129 @@
+/**
+ * Who may be promoted, and what the leader records. All functions are pure. docs/internals/drbd.md lists the ways in
+ * which a replica can fall behind, and why these rules cover them.
+ * @module
+ */
+
+/** One host's view of the resource, in DRBD's words. It can show a connection that the peer has already given up. */
+export interface ReplicaState {
+  role: string;
+  peerRole: string;
+  connection: string;
+  disk: string;
+  peerDisk: string;
+  /** DRBD blocks all I/O. */
+  isSuspended?: boolean;
+  /** Present while a resynchronization runs. */
+  syncedPercent?: number;
+}
+
+/** Which replicas have all acknowledged writes. */
+export interface ReplicaRecord {
+  /** Grows with each write, so that a record from a backup can be recognized. */
+  serial: number;
+  /** The host of the only current replica; absent if both are current. */
+  only?: string;
+  /** When `only` last changed. Wall clock time, for display only. */
+  since: string;
+  /** An operator has chosen `only`, and accepted the loss. */
+  isForced?: boolean;
+}
+
+export interface ReplicaFacts {
+  host: string;
+  state: ReplicaState;
+  /** As read from ZooKeeper. */
+  record?: ReplicaRecord;
+  /** See `newestRecord()`. */
+  newest?: ReplicaRecord;
+  /** See `keepsProof()`. */
+  hasProof: boolean;
+}
+
+export type Verdict =
+  /** DRBD has compared the replicas. This holds only if the promotion finds the peer still connected. */
+  | { kind: "connected" }
+  /** The leader must record this host alone before the promotion. */
+  | { kind: "recorded" }
+  /** Not even an operator can promote it. */
+  | { kind: "refused"; why: "no-data" }
+  | { kind: "refused"; why: "outdated" | "no-record" | "unproven" }
+  | { kind: "refused"; why: "behind"; record: ReplicaRecord };
+
+const COMPLETE = ["UpToDate", "Consistent", "Outdated"];
+
+export function mayPromote(facts: ReplicaFacts): Verdict {
+  const { state } = facts;
+  return state.disk === "UpToDate" && hasPeer(state) ? { kind: "connected" } : mayLeadAlone(facts);
+}
+
+/** The verdict if the peer is absent, or were lost now. */
+export function mayLeadAlone({ host, state, record, newest, hasProof }: ReplicaFacts): Verdict {
+  if (!hasData(state)) return { kind: "refused", why: "no-data" };
+  if (record === undefined) return { kind: "refused", why: "no-record" };
+  // After a restore, nothing shows which of the two is right.
+  const records = [newest ?? record, record];
+  const excluding = records.find((one) => excludes(one, host));
+  if (excluding) return { kind: "refused", why: "behind", record: excluding };
+  if (state.disk === "Outdated" && !records.every(({ isForced }) => isForced)) {
+    return { kind: "refused", why: "outdated" };
+  }
+  // The leader may have died before it could record a disk error of this host.
+  const isProven = hasProof && state.disk === "UpToDate" || records.every(({ only }) => only);
+  return isProven ? { kind: "recorded" } : { kind: "refused", why: "unproven" };
+}
+
+/** What a leader that was promoted must record; undefined if the record can stay. */
+export function currentReplicas(
+  state: ReplicaState,
+  hosts: { host: string; peer?: string },
+): Pick<ReplicaRecord, "only"> | undefined {
+  if (isInSync(state)) return {};
+  // Without writes, nothing falls behind.
+  if (state.role !== "Primary") return undefined;
+  if (state.disk === "UpToDate") return { only: hosts.host };
+  return state.peerDisk === "UpToDate" && hosts.peer ? { only: hosts.peer } : undefined;
+}
+
+/**
+ * A replica has a proof if both hosts have seen it in sync, and it has stayed `UpToDate` since. A new connection to a
+ * primary ends the proof, because a short resynchronization can pass between two observations.
+ */
+export function keepsProof(before: ReplicaState | undefined, state: ReplicaState): boolean {
+  const hasReconnected = before !== undefined && !isConnected(before) && isConnected(state);
+  return state.disk === "UpToDate" && !(hasReconnected && state.peerRole === "Primary");
+}
+
+/** What a host remembers, also through a reboot. It only ever forbids what the record in ZooKeeper would allow. */
+export function newestRecord(
+  { host, state, record, newest }: Omit<ReplicaFacts, "hasProof">,
+  seen = record,
+): ReplicaRecord | undefined {
+  const lead = (seen?.serial ?? -1) - (newest?.serial ?? 0);
+  const next = lead > 0 || lead === 0 && excludes(seen!, host) ? seen : newest;
+  if (next?.only === undefined || !isInSync(state)) return next;
+  // From now on, this replica can fall behind before the leader has recorded both.
+  const isObsolete = next.only === host || record !== undefined && record.only === undefined;
+  return isObsolete ? { serial: next.serial, since: next.since } : next;
+}
+
+export function hasData({ disk }: ReplicaState): boolean {
+  return COMPLETE.includes(disk);
+}
+
+export function isConnected({ peerRole }: ReplicaState): boolean {
+  return peerRole !== "Unknown";
+}
+
+/** A connection to a peer without a disk makes even a stale replica `UpToDate`. */
+export function hasPeer(state: ReplicaState): boolean {
+  return isConnected(state) && [...COMPLETE, "Inconsistent"].includes(state.peerDisk);
+}
+
+export function isInSync({ disk, peerDisk }: ReplicaState): boolean {
+  return disk === "UpToDate" && peerDisk === "UpToDate";
+}
+
+function excludes({ only }: ReplicaRecord, host: string): boolean {
+  return only !== undefined && only !== host;
+}

@@ -1,0 +1,97 @@
+/** Calls the steps of a replica regularly. They outlast the stop of the units, which needs the handler. */
+
+import type { Acl } from "#zookeeper";
+import { sleep, untilTickMs } from "../../base/async/delay.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import {
+  type EachSessionOptions,
+  followByEachSession,
+  keepWatching,
+  warnOnce,
+} from "../../election/watch_loop.ts";
+import { Records } from "./record.ts";
+import { Replica, type ReplicaOptions } from "./replica.ts";
+import type { HostResource } from "./resource.ts";
+import { isConnected } from "./rule.ts";
+
+export interface RunningReplica extends AsyncDisposable {
+  replica: Replica;
+}
+
+interface StepOptions extends Pick<ReplicaOptions, "host" | "peer" | "askPeer" | "logger"> {
+  resource: HostResource;
+  source: EachSessionOptions["source"];
+  /** Of the record in ZooKeeper, and of its copy on this host. */
+  place: { path: string; acl: readonly Acl[]; file: string };
+  /** Whether no unit and no cleanup may still need the device. */
+  holdsNothing: () => boolean;
+}
+
+const FAST_MS = 200;
+const SLOW_MS = 1000;
+/** The checks start processes. They run this rarely, unless the state has changed or they have found a problem. */
+const INSPECTION_MS = { usual: 60_000, afterProblem: 10_000 };
+/** A handler that works needs less time. */
+const RESUME_AFTER_MS = 10_000;
+
+export function runReplica(options: StepOptions): RunningReplica {
+  const { resource, source, place, holdsNothing, logger } = options;
+  const store = new Records({ resource: resource.name, ...place });
+  const replica = new Replica({ ...options, store });
+  const closed = new AbortController();
+  const { signal } = closed;
+  const every = async (ms: number, failure: string, step: () => unknown): Promise<void> => {
+    const warn = warnOnce(logger, failure);
+    for (; !signal.aborted; await sleep(untilTickMs(ms), signal)) {
+      await Promise.try(step).catch((error) => signal.aborted || warn(error));
+    }
+  };
+
+  let inspected = { state: "", at: -Infinity };
+  const inspect = async (): Promise<void> => {
+    const { status } = replica;
+    const state = [status.role, status.disk, status.peerDisk, isConnected(status)].join();
+    const at = monotonicNow();
+    const isUnchanged = state === inspected.state;
+    if (
+      isUnchanged && at - inspected.at < INSPECTION_MS[status.unsafe ? "afterProblem" : "usual"]
+    ) {
+      return;
+    }
+    await replica.inspect(signal);
+    inspected = { state, at };
+  };
+
+  let writableAt = monotonicNow();
+  const repair = async (): Promise<void> => {
+    if (!resource.state().isSuspended) writableAt = monotonicNow();
+    if (monotonicNow() - writableAt > RESUME_AFTER_MS) await replica.resumeWrites();
+    if (holdsNothing()) await replica.demoteStray(signal);
+  };
+
+  const failure = "cannot read the record of the replicas";
+  const onError = warnOnce(logger, failure);
+  const follow: EachSessionOptions["follow"] = async (zk, signal) => {
+    await keepWatching(zk, async (round) => replica.see((await store.readWith(zk, round)).record), {
+      onError,
+      signal,
+    });
+  };
+
+  const tasks = Promise.all([
+    followByEachSession({ source, follow, failure, logger }, signal),
+    every(FAST_MS, "cannot observe the replica", () => replica.answerHandlers()),
+    every(FAST_MS, "cannot record the current replicas", () => replica.keepRecord()),
+    every(FAST_MS, "cannot keep a copy of the record", () => replica.saveNewest()),
+    every(SLOW_MS, "cannot ask the other master", () => replica.seekProof(signal)),
+    every(SLOW_MS, "cannot check the resource", inspect),
+    every(SLOW_MS, "cannot correct the state of the replica", repair),
+  ]);
+  return {
+    replica,
+    async [Symbol.asyncDispose]() {
+      closed.abort();
+      await tasks;
+    },
+  };
+}
