@@ -106,6 +106,8 @@ export async function openComponents(
     (() => member.peers.configured().filter((name) => name !== member.participant));
   const peers = { web: parts.web, startedAt, clusterId: configuration.highAvailability.clusterId };
   const resource = drbdOf(configuration.jobmanager.command);
+  // The replica already runs while the command is opened.
+  let command: LeaderCommand | undefined = undefined;
   // Its key needs a watchdog, and so ZooKeeper.
   const replica = resource === undefined ? undefined : stack.use(
     (await import("./open_replica.ts")).openReplica(options, {
@@ -117,8 +119,6 @@ export async function openComponents(
       holdsNothing: (): boolean => command?.holdsNothing ?? false,
     }),
   ).replica;
-  // The replica already runs meanwhile.
-  let command: LeaderCommand | undefined = undefined;
   command = await openLeaderCommand(options, {
     replica,
     webuiPort,

@@ -17,8 +17,7 @@ export const DRBD_OUTAGE_RULES: readonly Rule[] = [
     name: "drbd-blocked",
     severity: "critical",
     isTransient: true,
-    when: (snapshot) =>
-      replicasOf(snapshot).find(({ isSuspended, role }) => isSuspended && role === "Primary"),
+    when: (snapshot) => replicasOf(snapshot).find(({ isSuspended }) => isSuspended),
     sentence: (replica) =>
       `Writes to ${replica.resource} are blocked on ${replica.name}` +
       (isConnected(replica) || hasZooKeeper(replica.status)
@@ -78,6 +77,8 @@ export const DRBD_DEGRADED: Rule = rule({
   severity: "warning",
   isTransient: true,
   when: (snapshot) => {
+    // maintenance-without-reserve says the same, and pages nobody.
+    if (snapshot.hasStoppedMasterInMaintenance) return undefined;
     const replicas = replicasOf(snapshot);
     // Before the first promotion there is no record, and a stopped program writes nothing.
     const isWritten = replicas.some(({ role }) => role === "Primary");
@@ -107,6 +108,7 @@ export const DRBD_UNSAFE: Rule = rule({
   name: "drbd-unsafe",
   severity: "warning",
   isLong: true,
+  isTransient: true,
   when: (snapshot) => some(replicasOf(snapshot).filter(({ unsafe }) => unsafe?.length)),
   sentence: (replicas) =>
     `DRBD cannot fail over safely: ${

@@ -50,12 +50,18 @@ type Wanted = Pick<ReplicaRecord, "only" | "isForced">;
 /** An operator's consent ends if this master is not elected within this time. */
 const CONSENT_MS = 120_000;
 
+const UNCHECKED: Setup = {
+  problems: ["has not been checked yet; the log of its master shows whether that fails"],
+  isUnsafe: true,
+  hasOwnChanges: false,
+};
+
 export class Replica {
   readonly #options: ReplicaOptions;
   readonly #rules: typeof RULES;
   readonly #queue = new KeyedQueue();
   #term: Term | undefined;
-  #setup: Setup | undefined;
+  #setup = UNCHECKED;
   #state: ReplicaState | undefined;
   /** Replaced when the replicas are not in sync. */
   #sync = {};
@@ -73,7 +79,7 @@ export class Replica {
 
   get status(): DrbdStatus {
     const facts = this.#observe();
-    const { problems = [], hasOwnChanges } = this.#setup ?? {};
+    const { problems, hasOwnChanges } = this.#setup;
     const problem = this.#isServing(facts.state) && facts.state.disk === "UpToDate"
       ? undefined
       : this.#refusal(facts)?.reason;
@@ -184,7 +190,7 @@ export class Replica {
   /** The target of a resynchronization finishes first. Until the primary knows, it can go on alone without a handler. */
   async seekProof(signal: AbortSignal): Promise<void> {
     const { state, hasProof } = this.#observe();
-    if (hasProof || !isInSync(state) || this.#setup?.isUnsafe) return;
+    if (hasProof || !isInSync(state) || this.#setup.isUnsafe) return;
     const sync = this.#sync;
     const peer = await this.#askPeer({ isExpected: true, signal });
     this.#observe();
@@ -277,8 +283,10 @@ export class Replica {
     const { resource, host } = this.#options;
     const state = resource.state();
     const had = resource.hasProof;
-    const has = !this.#setup?.isUnsafe && (isInSync(state) && state.peerRole !== "Primary" ||
-      had && this.#rules.keepsProof(this.#state, state));
+    // Without fencing, a replica is UpToDate again after an attach.
+    const has = (!this.#setup.isUnsafe || this.#setup === UNCHECKED) &&
+      (isInSync(state) && state.peerRole !== "Primary" ||
+        had && this.#rules.keepsProof(this.#state, state));
     if (has !== had) resource.hasProof = has;
     const hasProof = has && (had || resource.hasProof);
     if (!isInSync(state)) this.#sync = {};
@@ -303,8 +311,7 @@ export class Replica {
   }
 
   get #unsafeSetting(): Pick<Defect, "reason" | "advice"> | undefined {
-    const { isUnsafe = true, problems: [problem = "has not been checked yet"] = [] } =
-      this.#setup ?? {};
+    const { isUnsafe, problems: [problem] } = this.#setup;
     if (!isUnsafe) return undefined;
     const reason = `its DRBD resource ${this.#options.resource.name} ${problem}`;
     return { reason, advice: "Correct that on its host" };

@@ -60,7 +60,8 @@ export function parseState(text: string, minor: string): ReplicaState {
   const percent = /sync'ed: *([\d.]+)%/.exec(block!)?.[1];
   return {
     ...{ role: role!, peerRole: peerRole!, connection, disk: disk!, peerDisk: peerDisk! },
-    ...io === "s" && { isSuspended: true },
+    // The flag outlasts a demotion.
+    ...io === "s" && role === "Primary" && { isSuspended: true },
     ...percent && { syncedPercent: Number(percent) },
   };
 }

@@ -11,7 +11,7 @@ export interface ReplicaState {
   connection: string;
   disk: string;
   peerDisk: string;
-  /** DRBD blocks all I/O. */
+  /** DRBD blocks all I/O of this primary. */
   isSuspended?: boolean;
   /** Present while a resynchronization runs. */
   syncedPercent?: number;

@@ -1,7 +1,7 @@
 #!/bin/sh
 # Prints the configured and the running settings of the resource $1, each line with a label. It changes nothing.
 PATH=${PATH}:/usr/sbin:/sbin
-label() { sed "s/^/$1 /"; }
+label() { tr '\t' ' ' | sed "s/^/$1 /"; }
 as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 
 command -v drbdadm >/dev/null || exit 0

@@ -16,7 +16,7 @@ import type { Configuration } from "../../../config/configuration.ts";
 import { localHostTest, resolveLocalNames } from "../../../config/local_host.ts";
 import { identityDirectories } from "../../../config/sections/env.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
-import { requestStatus } from "../../../diagnosis/collect/master_status.ts";
+import { type MasterStatus, requestStatus } from "../../../diagnosis/collect/master_status.ts";
 import { NODE_LIMIT_MS } from "../../../diagnosis/collect/node_survey.ts";
 import {
   answering,
@@ -52,8 +52,13 @@ export interface Attempt {
   signal: AbortSignal;
 }
 
-/** `message` is the result of a success. */
-type Request = Attempt & { path: string; message: string };
+interface Request extends Attempt {
+  path: string;
+  /** The result of a success. */
+  message: string;
+  /** Why waiting for this master is useless. */
+  obstacleOf?: (status: MasterStatus) => string | undefined;
+}
 
 const DEFAULT_TIMEOUT_MS = 120_000;
 
@@ -107,7 +112,7 @@ export async function requestLeadership(
 }
 
 async function request(master: AnsweringMaster, options: Request): Promise<Result> {
-  const { configuration, path, message, timeoutMs, signal } = options;
+  const { configuration, path, message, obstacleOf, timeoutMs, signal } = options;
   const web = await WebClient.withToken(configuration);
   const body = { secret: crypto.randomUUID(), by: await currentUser() ?? `uid ${Deno.uid()}` };
   await using _ = await writeProofs(configuration, body.secret);
@@ -123,11 +128,11 @@ async function request(master: AnsweringMaster, options: Request): Promise<Resul
   // A master that is busy with the start may answer late.
   const read = () =>
     requestStatus(master, { web, signal }).then(({ status }) => status, () => undefined);
-  const status = await poll(read, (status) => status?.role === "leader", {
-    timeoutMs,
-    intervalMs: 200,
-    signal,
-  });
+  const isDecided = (status?: MasterStatus): boolean =>
+    status !== undefined && (status.role === "leader" || obstacleOf?.(status) !== undefined);
+  const status = await poll(read, isDecided, { timeoutMs, intervalMs: 200, signal });
+  const obstacle = status && obstacleOf?.(status);
+  if (obstacle) return { outcome: "not-completed", message: obstacle };
   if (status?.role !== "leader") throw new Error("The service is not up yet");
   return { outcome: "done", message };
 }

@@ -1,4 +1,5 @@
 import { drbdOf } from "../../../config/sections/leader_command.ts";
+import type { MasterStatus } from "../../../diagnosis/collect/master_status.ts";
 import { PROMOTE_PATH } from "../../../master/takeover_calls.ts";
 import { hasData } from "../../../supervisor/drbd/rule.ts";
 import { discardAdvice } from "../../../supervisor/drbd/status.ts";
@@ -41,5 +42,12 @@ async function promote(attempt: Attempt): Promise<Result> {
   }
   const message = `${master.name} leads, although ${drbd.problem}.\n` +
     `The other host cannot lead until you discard its changes. ${discardAdvice(drbd.resource)}.`;
-  return await requestLeadership(master, { ...attempt, path: PROMOTE_PATH, message });
+  return await requestLeadership(master, { ...attempt, path: PROMOTE_PATH, message, obstacleOf });
+}
+
+/** A host that was away is no member of failsafe mode. That the former leader has stopped is a separate decision. */
+function obstacleOf({ unconfirmedLeader }: MasterStatus): string | undefined {
+  return unconfirmedLeader &&
+    `${unconfirmedLeader.leader} may still lead in failsafe mode. Make sure that it is stopped, ` +
+      "run `masterd reset-failsafe --force`, and repeat this command";
 }

@@ -17,6 +17,7 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import type { ConfigurationReport } from "../../../../src/api/configuration_report.ts";
+import type { DrbdStatus } from "../../../../src/supervisor/drbd/status.ts";
 
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
@@ -45,6 +46,29 @@ function reconnectingTo(mode: "leader" | "follower", zxid: string): Partial<Clus
     ...withStandby({ connection: "suspended", lastZxid: "0x20" }),
     servers: [{ name: "z:2181", state: { kind: "serving", mode, zxid } }],
   };
+}
+
+const IN_SYNC: DrbdStatus = {
+  ...{ resource: "r0", role: "Secondary", peerRole: "Primary", connection: "Connected" },
+  ...{ disk: "UpToDate", peerDisk: "UpToDate", isCurrent: true, survivesPeer: true },
+};
+const ALONE = { connection: "WFConnection", peerRole: "Unknown", peerDisk: "DUnknown" };
+const STALE = { isCurrent: false, survivesPeer: false, problem: "it is behind" };
+
+function replica(drbd: Partial<DrbdStatus>): ReturnType<typeof reports> {
+  const barred = drbd.problem &&
+    { cannotLead: drbd.problem, fitness: { kind: "barred", code: "replica" } as const };
+  return reports({ status: { drbd: { ...IN_SYNC, ...drbd }, ...barred } });
+}
+
+function withReplicas(
+  leader: Partial<DrbdStatus>,
+  standby: Partial<DrbdStatus>,
+): Partial<ClusterSnapshot> {
+  const drbd = { ...IN_SYNC, role: "Primary", peerRole: "Secondary", ...leader };
+  const answer = LEADER.answer as ReturnType<typeof reports>;
+  const first = { ...LEADER, answer: { ...answer, status: { ...answer.status, drbd } } };
+  return { masters: [first, master("b:8081", replica(standby))] };
 }
 
 /** Snapshots with exactly one finding, and its sentence. */
@@ -761,6 +785,31 @@ export const SITUATIONS: readonly [
   ["unit-changing", {
     masters: [leading("a:8081", { units: [{ name: "x.service", state: "changing" }] })],
   }, /stopping x.service on a:8081$/],
+  ["well", withReplicas({}, {}), /^All is well/],
+  [
+    "drbd-blocked",
+    withReplicas({ ...ALONE, isSuspended: true }, ALONE),
+    /r0 are blocked on a:8081/,
+  ],
+  [
+    "drbd-split-brain",
+    withReplicas({ ...ALONE, hasOwnChanges: true }, { ...ALONE, ...STALE, hasOwnChanges: true }),
+    /split brain.*uses the replica of a:8081$/,
+  ],
+  ["drbd-no-replica", {
+    election: election({ leader: undefined, queue: [] }),
+    masters: [master("b:8081", replica({ ...ALONE, ...STALE }))],
+  }, /no leader.*on b:8081, it is behind$/],
+  [
+    "drbd-degraded",
+    withReplicas({ connection: "SyncSource", peerDisk: "Inconsistent", syncedPercent: 37.5 }, {
+      ...STALE,
+      disk: "Inconsistent",
+    }),
+    /^No failover is possible: r0 is resynchronizing, 37 % done/,
+  ],
+  ["drbd-degraded", withReplicas({}, { survivesPeer: false }), /have not confirmed/],
+  ["drbd-unsafe", withReplicas({ unsafe: ["is odd"] }, {}), /on a:8081, r0 is odd$/],
   ["disk-held", {
     election: election({ leader: undefined }),
     masters: [

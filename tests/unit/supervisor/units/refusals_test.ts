@@ -65,6 +65,8 @@ Deno.test("unitRefusals() names what is unsafe, and what to do", () => {
     [MOUNT, { Requires: SERVICE }, /list that before it/],
     [MOUNT, { NoAuto: undefined }, /noauto/],
     [MOUNT, { Automount: "loaded" }, /automount/],
+    [MOUNT, { UnfencedDrbd: "r0" }, /add --drbd r0/],
+    [MOUNT, { UnfencedDrbd: "r1" }, /data; give that resource fencing/, { drbd: "r0" }],
     [MOUNT, { LazyUnmount: "yes" }, /LazyUnmount/],
     [MOUNT, {}, /jobmanager.files/, { savedPaths: ["/srv/db/a"] }],
     [MOUNT, { What: "/dev/sdb" }, /softdog/, { lacksWatchdogChoice: true }],
@@ -91,4 +93,9 @@ Deno.test("unitRefusals() accepts what a cleanup can end", () => {
 
 Deno.test("unitRefusals() tolerates what a cluster of 0.4.0 already runs", () => {
   assert.ok(refusalOf(SERVICE, { IsOwn: "yes", RequiredBy: "ssh.service" })?.isTolerated);
+});
+
+Deno.test("unitRefusals() accepts a mount on the resource of the key, and tolerates an existing one on another", () => {
+  assert.equal(refusalOf(MOUNT, { UnfencedDrbd: "r0" }, { drbd: "r0" }), undefined);
+  assert.ok(refusalOf(MOUNT, { UnfencedDrbd: "r0", IsOwn: "yes" })?.isTolerated);
 });

@@ -1,0 +1,75 @@
+/** The record in a real ZooKeeper, and the real handler. tests/simulation/drbd tests the rule, and tests/vm DRBD itself. */
+import assert from "node:assert/strict";
+import { OPEN_ACL } from "#zookeeper";
+import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
+import { Records } from "../../../src/supervisor/drbd/record.ts";
+import { HostResource } from "../../../src/supervisor/drbd/resource.ts";
+import { runReplica } from "../../../src/supervisor/drbd/steps.ts";
+import { TestDirectory } from "../../support/test_directory.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
+import { until } from "../../support/until.ts";
+import { layout, TestElection } from "./test_election.ts";
+
+const SETUP = `tools yes
+version 8.4.11
+file drbdsetup new-minor r0 0 0 --fencing=resource-and-stonith
+handler /bin/sh -c /bin/sh /run/masterd-drbd/r0/fence-peer
+running device minor 0;
+boot enabled`;
+
+Deno.test("a write of the record needs the version and the leader's latch node", async () => {
+  await using election = await TestElection.start();
+  const leadership = await (await election.pair()).first.campaign();
+  const signal = testTimeout();
+  await election.observer.createPath(layout.masters);
+  const records = new Records({ resource: "r0", path: layout.drbd, acl: OPEN_ACL, file: "" });
+  const write = (serial: number, version?: number): Promise<boolean> =>
+    records.write(leadership, { record: { serial, since: "" }, version }, signal);
+  assert.deepEqual(await records.read(leadership, signal), {});
+  const results = [await write(1), await write(2), await write(3, 0), await write(4, 0)];
+  assert.deepEqual(results, [true, false, true, false]);
+  await election.observer.delete(leadership.fence!.path);
+  await assert.rejects(write(5, 1));
+  assert.equal((await records.read(leadership, signal)).record?.serial, 3);
+});
+
+Deno.test("the handler succeeds after the leader has recorded itself, and fails without a term", async () => {
+  await using election = await TestElection.start();
+  await using directory = await TestDirectory.create({});
+  const leadership = await (await election.pair()).first.campaign();
+  await election.observer.createPath(layout.masters);
+  let state = "cs:Connected ro:Secondary/Secondary ds:UpToDate/UpToDate C r-----";
+  const resource = new HostResource("r0", {
+    runDirectory: directory.path(),
+    readStates: () => ` 0: ${state}`,
+    run([, verb]) {
+      if (verb === "primary") state = state.replace("ro:Secondary", "ro:Primary");
+      if (verb === "secondary") state = state.replace("ro:Primary", "ro:Secondary");
+      return Promise.resolve(SETUP);
+    },
+  });
+  const place = { path: layout.drbd, acl: OPEN_ACL, file: directory.path("newest") };
+  const records = new Records({ resource: "r0", ...place });
+  const recorded = async () =>
+    (await records.readWith(election.observer, { signal: testTimeout() })).record;
+  const callHandler = async (): Promise<number> =>
+    (await new Deno.Command("sh", { args: [directory.path("r0/fence-peer")] }).output()).code;
+  await using running = runReplica({
+    ...{ host: "a", peer: () => "b", askPeer: () => Promise.resolve(undefined) },
+    ...{ resource, place, holdsNothing: () => true, logger: SILENT_LOGGER },
+    source: { connected: () => Promise.resolve(election.observer) },
+  });
+  {
+    using _ = running.replica.lead(leadership);
+    await running.replica.promote(testTimeout());
+    assert.deepEqual([resource.state().role, (await recorded())!.only], ["Primary", undefined]);
+    state = "cs:WFConnection ro:Primary/Unknown ds:UpToDate/DUnknown C s-----";
+    assert.deepEqual([await callHandler(), (await recorded())!.only], [7, "a"]);
+    await election.observer.delete(layout.drbd);
+    await until(recorded, (record) => record?.only === "a");
+    await until(() => records.readNewest()?.serial, (serial) => serial === 3);
+  }
+  assert.equal(await callHandler(), 1);
+  await until(() => resource.state().role, (role) => role === "Secondary");
+  assert.deepEqual(await directory.names("r0"), ["fence-peer", "in-sync", "minor"]);
+});

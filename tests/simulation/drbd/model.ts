@@ -1,0 +1,368 @@
+/**
+ * Runs the real `Replica` of two masters against stand-ins. Each call to DRBD, ZooKeeper or the peer waits until a step
+ * completes it, so faults and lost replies can fall between any two. docs/internals/drbd.md names the assumptions.
+ * @module
+ */
+
+import assert from "node:assert/strict";
+import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
+import type { Leadership } from "../../../src/election/leadership.ts";
+import type { RecordStore, StoredRecord } from "../../../src/supervisor/drbd/record.ts";
+import { Replica, type ReplicaOptions } from "../../../src/supervisor/drbd/replica.ts";
+import type { Resource } from "../../../src/supervisor/drbd/resource.ts";
+import type { ReplicaRecord } from "../../../src/supervisor/drbd/rule.ts";
+import { seeded } from "../../support/random_source.ts";
+import { Device } from "./devices.ts";
+
+export interface Host {
+  name: string;
+  device: Device;
+  /** In /run. */
+  hasProof: boolean;
+  /** On its disk. */
+  newest?: ReplicaRecord;
+  daemon?: { replica: Replica; busy: Set<string> };
+}
+
+interface Term {
+  host: Host;
+  leadership: Leadership;
+  end: () => void;
+  areUnitsRunning?: boolean;
+}
+
+/** `owner` is the daemon with whose death it ends. A request to ZooKeeper has none. */
+interface Call {
+  owner?: Host;
+  needsZooKeeper?: boolean;
+  complete: () => void;
+}
+
+const NEVER = new AbortController().signal;
+
+export class Model {
+  readonly hosts: [Host, Host];
+  onStep?: (name: string) => void;
+  node: StoredRecord = {};
+  term: Term | undefined;
+  isZooKeeperUp = true;
+  losesReplies = true;
+  /** Those that no operator has given up. */
+  acknowledged = new Set<number>();
+  #wasForced = false;
+  #calls: Call[] = [];
+  readonly #backups: StoredRecord[] = [{}];
+  readonly #random: () => number;
+  readonly #rules: ReplicaOptions["rules"];
+
+  constructor(seed: number, rules?: ReplicaOptions["rules"]) {
+    this.#random = seeded(seed);
+    this.#rules = rules;
+    const [a, b] = ["a", "b"].map((name) => ({ name, device: new Device(), hasProof: false }));
+    [a!.device.peer, b!.device.peer] = [b!.device, a!.device];
+    this.hosts = [a!, b!];
+  }
+
+  /** What happens by itself on a host that works. */
+  readonly progress = {
+    start: (host: Host) => this.#start(host),
+    read: ({ daemon }: Host) => this.isZooKeeperUp && daemon?.replica.see(this.node.record),
+    observe: ({ daemon }: Host) => daemon?.replica.answerHandlers(),
+    record: (host: Host) => this.#run(host, "record", (replica) => replica.keepRecord()),
+    prove: (host: Host) => this.#run(host, "prove", (replica) => replica.seekProof(NEVER)),
+    save: (host: Host) => this.#run(host, "save", (replica) => replica.saveNewest()),
+    resume: (host: Host) => this.#run(host, "resume", (replica) => replica.resumeWrites()),
+    demoteStray: (host: Host) => this.#run(host, "stray", (replica) => replica.demoteStray(NEVER)),
+    elect: (host: Host) => host.daemon?.replica.defect?.level !== "barred" && this.#elect(host),
+    giveUp: (host: Host) => host.daemon?.replica.defect?.level === "barred" && this.#endTerm(host),
+    promote: (host: Host) => this.#promote(host),
+    complete: () => this.#completeCall(),
+    finishHandler: ({ device }: Host) =>
+      device.role === "Primary" &&
+      device.handlers.filter((one) => one.isGranted !== undefined)
+        .forEach((one) => device.finishHandler(one)),
+    noticeLoss: ({ device }: Host) => device.noticeLoss(),
+    finishResync: (host: Host) => this.#finishResync(host),
+    write: (host: Host) => this.#write(host),
+  };
+
+  readonly repairs = {
+    boot: ({ device }: Host) => device.isUp = true,
+    attach: ({ device }: Host) => this.#observeAll() && device.attach(),
+    connect: ({ device }: Host) => this.#observeAll() && device.connect(),
+    zooKeeperReturns: () => this.isZooKeeperUp = true,
+    discard: (host: Host) => this.#discard(host),
+  };
+
+  readonly faults = {
+    cutLink: ({ device }: Host) => device.cutLink(),
+    disconnect: ({ device }: Host) => device.disconnect(),
+    failDisk: ({ device }: Host) => device.detach(),
+    powerCut: (host: Host) => this.#powerCut(host),
+    crash: (host: Host) => this.#crash(host),
+    endTerm: (host: Host) => this.#endTerm(host),
+    // The rank in the queue lags behind the fitness.
+    electBarred: (host: Host) => this.#elect(host),
+    restartUnits: (host: Host) => this.#stopUnits(host),
+    zooKeeperFails: () => this.isZooKeeperUp = false,
+    restore: () => this.#restore(),
+    force: (host: Host) => this.#run(host, "force", (replica) => replica.accept(NEVER)),
+  };
+
+  /** A rare case needs a few faults in a row, while some steps stall. So each seed, and each stretch, omits some. */
+  async runRandomly(stretches: number): Promise<void> {
+    const some = (steps: object, share: number) =>
+      Object.entries(steps).filter(() => this.#random() < share);
+    const take = ([name, step]: [string, (host: Host) => unknown]): Promise<void> =>
+      this.step(name, step, this.#pick(this.hosts));
+    const { complete, write } = this.progress;
+    const faults = [...some(this.faults, 0.4), ...some({ endTerm: this.faults.endTerm }, 1)];
+    while (stretches-- > 0) {
+      const steps = [
+        ...some(this.progress, this.#pick([0.6, 1])),
+        ...some(this.repairs, this.#pick([0, 0.5, 1])),
+        ...Array(6).fill(["complete", complete]),
+        ...Array(2).fill(["write", write]),
+      ];
+      for (let left = this.#pick([3, 20, 80, 200]); left > 0; left--) await take(this.#pick(steps));
+      await take(this.#pick(faults));
+    }
+  }
+
+  /** Takes these steps on both hosts, until all that follows from them has happened. */
+  async settle(steps: Record<string, (host: Host) => unknown> = this.progress): Promise<void> {
+    this.losesReplies = false;
+    for (let round = 0; round < 12; round++) {
+      for (const [name, step] of Object.entries(steps)) {
+        for (const host of this.hosts) await this.step(name, step, host);
+      }
+    }
+  }
+
+  async step(name: string, step: (host: Host) => unknown, host: Host): Promise<void> {
+    const calls = this.#calls.length;
+    step(host);
+    // Only these let a promise of a daemon continue.
+    if (name === "complete" || calls !== this.#calls.length || host.daemon?.busy.size) {
+      for (let ticks = 0; ticks < 12; ticks++) await undefined;
+    }
+    this.onStep?.(`${name} ${host.name}`);
+    const content = this.term?.areUnitsRunning && this.term.host.device.content;
+    assert.ok(!content || this.acknowledged.isSubsetOf(content), "an acknowledged write is lost");
+    assert.ok(this.#wasForced || !host.device.hasSplitBrain, "a split brain has arisen");
+  }
+
+  toString(): string {
+    const hosts = this.hosts.map(({ name, device, hasProof, daemon }) =>
+      `${name}${daemon ? "" : " (no daemon)"}: ${device.role}/${device.peerRole} ` +
+      `${device.disk}/${device.peerDisk}${hasProof ? " proof" : ""}`
+    );
+    const { serial = 0, only = "both", isForced } = this.node.record ?? {};
+    const record = `record ${serial} ${only}${isForced ? " forced" : ""}`;
+    const term = `${this.term?.host.name} ${this.term?.areUnitsRunning ? "serves" : "leads"}`;
+    return [...hosts, record, term].join(" | ");
+  }
+
+  #start(host: Host): void {
+    if (host.daemon || !host.device.isUp) return;
+    const peer = this.#peerOf(host);
+    const replica = new Replica({
+      host: host.name,
+      resource: this.#resourceOf(host),
+      store: this.#storeOf(host),
+      peer: () => peer.name,
+      askPeer: async () => {
+        const status = await this.#call({ owner: host }, () => peer.daemon?.replica.status);
+        return await this.#call({ owner: host }, () => this.#isLost() ? undefined : status);
+      },
+      logger: SILENT_LOGGER,
+      rules: this.#rules,
+    });
+    host.daemon = { replica, busy: new Set() };
+    this.#run(host, "inspect", () => replica.inspect(NEVER));
+  }
+
+  #resourceOf(host: Host): Resource {
+    const { device } = host;
+    const call = <T>(act: () => T): Promise<T> => this.#call({ owner: host }, act);
+    return {
+      name: "r0",
+      state: () => device.state,
+      inspect: () => Promise.resolve({ problems: [], isUnsafe: false, hasOwnChanges: false }),
+      async promote({ isForced }) {
+        let result = await call(() => device.promote(isForced));
+        if (result === "ask") {
+          const handler = device.callHandler();
+          while (handler.isGranted === undefined) await call(() => {});
+          result = await call(() => device.finishHandler(handler) && device.promote(isForced));
+        }
+        if (result !== true) throw new Error("State change failed");
+      },
+      demote: () => device.role === "Primary" ? call(() => device.demote()) : Promise.resolve(),
+      resume: () => call(() => device.resume()),
+      requests: () =>
+        device.handlers.filter(({ isGranted }) => isGranted === undefined).map(({ name }) => name),
+      answer: (request, isGranted) =>
+        void (device.handlers.find(({ name }) => name === request)!.isGranted = isGranted),
+      get hasProof() {
+        return host.hasProof;
+      },
+      set hasProof(hasProof) {
+        host.hasProof = hasProof;
+      },
+    };
+  }
+
+  #storeOf(host: Host): RecordStore {
+    const reply = <T>(value: T): Promise<T> => this.#call({ owner: host }, () => value);
+    return {
+      read: async () =>
+        await reply(await this.#call({ owner: host, needsZooKeeper: true }, () => this.node)),
+      write: async (leadership, { record, version }) => {
+        const { daemon } = host;
+        const written = this.#call({ needsZooKeeper: true }, () => {
+          if (leadership !== this.term?.leadership) return "fenced";
+          if (version !== this.node.version) return false;
+          this.#backups.push(this.node = { record, version: (version ?? -1) + 1 });
+          if (record!.isForced) this.#giveUpWrites(host);
+          return true;
+        });
+        // The request can arrive long after its sender has given up.
+        if (this.#isLost()) throw await reply(new Error("connection lost"));
+        const result = await written;
+        if (host.daemon !== daemon) await new Promise(() => {});
+        if (await reply(result) === "fenced") throw new Error("no longer the leader");
+        return result === true;
+      },
+      readNewest: () => host.newest,
+      writeNewest: (record) => this.#call({ owner: host }, () => void (host.newest = record)),
+    };
+  }
+
+  #giveUpWrites({ device }: Host): void {
+    this.acknowledged = this.acknowledged.intersection(device.data);
+    this.#wasForced = true;
+  }
+
+  #call<T>(terms: Omit<Call, "complete">, act: () => T): Promise<T> {
+    return new Promise((resolve) => this.#calls.push({ ...terms, complete: () => resolve(act()) }));
+  }
+
+  #completeCall(): void {
+    const call = this.#pick(this.#calls.filter((one) => this.isZooKeeperUp || !one.needsZooKeeper));
+    this.#calls = this.#calls.filter((one) => one !== call);
+    call?.complete();
+  }
+
+  /** Like steps.ts, it repeats a step only after its end, and whatever its result. */
+  #run({ daemon }: Host, name: string, step: (replica: Replica) => Promise<unknown>): void {
+    if (daemon === undefined || daemon.busy.has(name)) return;
+    daemon.busy.add(name);
+    const done = (error?: unknown): void => {
+      if (error instanceof TypeError) throw error;
+      daemon.busy.delete(name);
+    };
+    step(daemon.replica).then(done, done);
+  }
+
+  #elect(host: Host): void {
+    if (this.term || !host.daemon || !this.isZooKeeperUp) return;
+    const lost = new AbortController();
+    const leadership = { lost: lost.signal, deadline: () => Infinity } as Leadership;
+    const leading = host.daemon.replica.lead(leadership);
+    const end = (): void => {
+      lost.abort(new Error("lost"));
+      leading[Symbol.dispose]();
+    };
+    this.term = { host, leadership, end };
+  }
+
+  #promote(host: Host): void {
+    const { term } = this;
+    if (term?.host !== host || term.areUnitsRunning) return;
+    this.#run(host, "promote", async (replica) => {
+      await replica.promote(NEVER);
+      term.areUnitsRunning = true;
+    });
+  }
+
+  #write(host: Host): void {
+    const write = this.term?.host === host && this.term.areUnitsRunning && host.device.write();
+    if (write) this.acknowledged.add(write);
+  }
+
+  /** A blocked unmount ends with the reset by the watchdog. */
+  #stopUnits(host: Host): void {
+    if (this.term?.host !== host || !this.term.areUnitsRunning) return;
+    this.term.areUnitsRunning = false;
+    if (host.device.isSuspended) this.#powerCut(host);
+    else host.device.demote();
+  }
+
+  #endTerm(host: Host): void {
+    this.#stopUnits(host);
+    if (this.term?.host !== host) return;
+    this.term.end();
+    this.term = undefined;
+  }
+
+  #crash(host: Host): void {
+    this.#endTerm(host);
+    host.daemon = undefined;
+    this.#calls = this.#calls.filter(({ owner }) => owner !== host);
+    for (const handler of host.device.handlers) handler.isGranted ??= false;
+  }
+
+  #powerCut(host: Host): void {
+    host.device.powerOff();
+    host.hasProof = false;
+    this.#crash(host);
+  }
+
+  /** Assumes that a master notices that its replica is detached or disconnected, before that ends. */
+  #observeAll(): boolean {
+    for (const { daemon } of this.hosts) daemon?.replica.answerHandlers();
+    return this.hosts.every(({ daemon, hasProof }) => daemon || !hasProof);
+  }
+
+  /** Assumes that a standby notices when a primary that had lost its disk has caught up. */
+  #finishResync(host: Host): void {
+    const { device, daemon } = host;
+    const source = device.disk === "Inconsistent" ? this.#peerOf(host) : host;
+    if (source.device.peer.role !== "Primary") return device.finishResync();
+    if (!source.daemon || !daemon) return;
+    source.daemon.replica.see(this.node.record);
+    device.finishResync();
+    source.device.finishResync();
+    source.newest = source.daemon.replica.status.record;
+  }
+
+  /** Assumes that both hosts have seen the last record. */
+  #restore(): void {
+    const { serial } = this.#backups.at(-1)!.record ?? {};
+    const hasSeen = ({ newest, daemon }: Host): boolean =>
+      newest?.serial === serial && !daemon?.busy.has("save");
+    if (!this.hosts.every(hasSeen)) return;
+    if (this.term) this.#endTerm(this.term.host);
+    this.node = this.#pick(this.#backups);
+    for (const { daemon } of this.hosts) daemon?.replica.see(this.node.record);
+  }
+
+  /** The operator ends a split brain as the manual says. */
+  #discard({ device }: Host): void {
+    const isRight = this.term?.areUnitsRunning && this.term.host.device === device.peer;
+    if (isRight && device.hasSplitBrain && device.role !== "Primary") device.disk = "Inconsistent";
+  }
+
+  #peerOf(host: Host): Host {
+    return this.hosts.find((one) => one !== host)!;
+  }
+
+  #isLost(): boolean {
+    return this.losesReplies && this.#random() < 0.15;
+  }
+
+  #pick<T>(items: readonly T[]): T {
+    return items[Math.floor(this.#random() * items.length)]!;
+  }
+}

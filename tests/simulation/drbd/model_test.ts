@@ -1,0 +1,217 @@
+import assert from "node:assert/strict";
+import * as RULES from "../../../src/supervisor/drbd/rule.ts";
+import { shortOrFull } from "../../support/full_run.ts";
+import { testSeed } from "../../support/random_source.ts";
+import { type Host, Model } from "./model.ts";
+
+const STRETCHES = 20;
+
+async function run(seed: number, rules?: typeof RULES): Promise<Model> {
+  const model = new Model(seed, rules);
+  await model.runRandomly(STRETCHES).catch(async (error) => {
+    error.message += ` with SEED=${seed}:\n${await trace(seed, rules)}`;
+    throw error;
+  });
+  return model;
+}
+
+/** Repeats a run that fails, and lists its last changes. */
+async function trace(seed: number, rules?: typeof RULES): Promise<string> {
+  const model = new Model(seed, rules);
+  const lines: string[] = [];
+  model.onStep = (name) => lines.at(-1)?.endsWith(`${model}`) || lines.push(`${name}: ${model}`);
+  await model.runRandomly(STRETCHES).catch(() => {});
+  return lines.slice(-40).join("\n");
+}
+
+/** A cluster in which `a` serves, and `b` could take over. */
+async function healthy(rules?: typeof RULES): Promise<[Model, Host, Host]> {
+  const model = new Model(1, rules);
+  await model.settle();
+  assert.equal(serving(model), "a");
+  return [model, ...model.hosts];
+}
+
+function serving({ term }: Model): string | undefined {
+  return term?.areUnitsRunning && term.host.device.content ? term.host.name : undefined;
+}
+
+Deno.test("no acknowledged write is lost and no split brain arises, whatever fails between two steps", async () => {
+  let writes = 0;
+  const count = shortOrFull(300, 20_000);
+  for (let index = 0; index < count; index++) {
+    writes += (await run(testSeed() + index)).acknowledged.size;
+  }
+  assert.ok(writes > 10 * count, `only ${writes} writes`);
+});
+
+Deno.test("after any faults, a repaired cluster serves, and survives the loss of its leader", async () => {
+  for (let index = 0; index < shortOrFull(30, 3000); index++) {
+    const seed = testSeed() + index;
+    const model = await run(seed);
+    for (let round = 0; round < 3; round++) {
+      await model.settle({ ...model.progress, ...model.repairs });
+    }
+    // Only an operator can choose between these.
+    if (model.hosts[0].device.hasSplitBrain) continue;
+    const leader = model.term?.host;
+    assert.ok(serving(model), `nobody serves with SEED=${seed}`);
+    model.faults.powerCut(leader!);
+    await model.settle();
+    assert.ok(serving(model), `no failover with SEED=${seed}`);
+  }
+});
+
+const WEAKENED: Record<string, Partial<typeof RULES>> = {
+  "the record": {
+    mayPromote: (facts) => {
+      const record = { serial: 0, since: "", only: facts.host };
+      return RULES.mayPromote({ ...facts, record, newest: record });
+    },
+  },
+  "the proof for a record of both": {
+    mayPromote: (facts) =>
+      RULES.mayPromote({ ...facts, hasProof: facts.state.disk === "UpToDate" }),
+  },
+  "the end of the proof at a detach": { keepsProof: () => true },
+  "the rule that a peer without a disk is absent": {
+    mayPromote: (facts) =>
+      facts.state.disk === "UpToDate" && RULES.isConnected(facts.state)
+        ? { kind: "recorded" }
+        : RULES.mayPromote(facts),
+  },
+};
+
+for (const [name, weakened] of Object.entries(WEAKENED)) {
+  Deno.test(`the model fails without ${name}`, async () => {
+    await assert.rejects(async () => {
+      for (let seed = 1; seed <= 1000; seed++) await run(seed, { ...RULES, ...weakened });
+    }, /write is lost|split brain/);
+  });
+}
+
+Deno.test("a standby takes over after a restart of its daemon, but not after a reboot", async () => {
+  for (const [fault, leader] of [["crash", "b"], ["powerCut", undefined]] as const) {
+    const [model, a, b] = await healthy();
+    model.faults.powerCut(a);
+    model.faults[fault](b);
+    model.repairs.boot(b);
+    model.repairs.attach(b);
+    await model.settle();
+    assert.equal(serving(model), leader);
+  }
+});
+
+Deno.test("writes block without the peer and ZooKeeper, and continue with either", async () => {
+  for (const repair of ["connect", "zooKeeperReturns"] as const) {
+    const [model, a] = await healthy();
+    model.faults.zooKeeperFails();
+    model.faults.cutLink(a);
+    await model.settle();
+    assert.ok(a.daemon!.replica.status.isSuspended);
+    model.repairs[repair](a);
+    await model.settle();
+    assert.equal(serving(model), "a");
+  }
+});
+
+Deno.test("a leader without a disk records its peer, and is impaired", async () => {
+  const [model, a, b] = await healthy();
+  model.faults.failDisk(a);
+  await model.settle();
+  assert.deepEqual([serving(model), model.node.record?.only], ["a", "b"]);
+  assert.deepEqual([a, b].map((one) => one.daemon!.replica.defect?.level), ["failing", undefined]);
+});
+
+Deno.test("a standby that has not noticed the lost link does not record itself", async () => {
+  const [model, a, b] = await healthy();
+  model.faults.cutLink(a);
+  a.device.noticeLoss();
+  await model.settle({ ...model.progress, noticeLoss: () => {} });
+  model.faults.powerCut(a);
+  assert.equal(b.daemon!.replica.defect, undefined);
+  await model.settle({ ...model.progress, noticeLoss: () => {} });
+  assert.deepEqual([serving(model), model.node.record?.only], [undefined, "a"]);
+});
+
+Deno.test("a standby has no proof until the primary knows that the resynchronization has ended", async () => {
+  const [model, a, b] = await healthy();
+  const stalled = { ...model.progress, noticeLoss: () => {}, finishResync: () => {} };
+  model.faults.zooKeeperFails();
+  model.faults.failDisk(b);
+  await model.settle();
+  model.repairs.attach(b);
+  b.device.finishResync();
+  model.faults.cutLink(a);
+  await model.settle(stalled);
+  await model.settle();
+  assert.deepEqual([serving(model), b.device.disk], ["a", "UpToDate"]);
+  model.faults.powerCut(a);
+  model.repairs.zooKeeperReturns();
+  await model.settle();
+  assert.deepEqual([serving(model), model.node.record?.only], [undefined, undefined]);
+});
+
+Deno.test("a record from a backup allows nothing that a host has seen replaced", async () => {
+  const restore = async (rules?: typeof RULES): Promise<string | undefined> => {
+    const [model, a, b] = await healthy(rules);
+    const backup = model.node;
+    model.faults.cutLink(a);
+    await model.settle();
+    model.faults.powerCut(a);
+    model.faults.crash(b);
+    model.node = backup;
+    await model.settle();
+    return serving(model);
+  };
+  assert.equal(await restore(), undefined);
+  await assert.rejects(restore({ ...RULES, newestRecord: ({ record }) => record }), /is lost/);
+});
+
+Deno.test("a host that has missed the last record learns it from its peer after a restore", async () => {
+  const [model, a, b] = await healthy();
+  const backup = model.node;
+  model.faults.crash(b);
+  model.faults.cutLink(a);
+  await model.settle({ ...model.progress, start: () => {} });
+  model.faults.endTerm(a);
+  model.node = backup;
+  model.progress.start(b);
+  model.faults.electBarred(b);
+  await model.settle();
+  assert.equal(serving(model), "a");
+  assert.match(b.daemon!.replica.defect!.reason, /has been behind that of a since 2/);
+});
+
+Deno.test("an operator can promote an outdated replica, and the former host then does not lead", async () => {
+  const [model, a, b] = await healthy();
+  model.faults.disconnect(a);
+  await model.settle();
+  model.faults.force(b);
+  await model.settle();
+  model.faults.powerCut(a);
+  await model.settle();
+  assert.equal(serving(model), undefined, "the consent was refused while the other host ran");
+  model.faults.force(b);
+  await model.settle();
+  assert.equal(serving(model), "b");
+  model.faults.powerCut(b);
+  model.repairs.boot(a);
+  model.repairs.attach(a);
+  await model.settle();
+  assert.deepEqual([serving(model), a.daemon!.replica.defect?.level], [undefined, "barred"]);
+});
+
+Deno.test("an operator can replace a missing record, but not promote an inconsistent replica", async () => {
+  for (const [disk, leader] of [["UpToDate", "b"], ["Inconsistent", undefined]]) {
+    const [model, a, b] = await healthy();
+    model.faults.powerCut(a);
+    model.node = {};
+    b.device.disk = disk!;
+    await model.settle();
+    assert.equal(serving(model), undefined);
+    model.faults.force(b);
+    await model.settle();
+    assert.equal(serving(model), leader);
+  }
+});

@@ -1,0 +1,83 @@
+/** The texts are the output of drbd-utils 9.22 with DRBD 8.4.11. */
+import assert from "node:assert/strict";
+import { parseState } from "../../../../src/supervisor/drbd/resource.ts";
+import { judgeSetup } from "../../../../src/supervisor/drbd/setup.ts";
+import { load, problemsOf } from "../../../support/conf_dir.ts";
+
+const GOOD = String.raw`tools yes
+version 8.4.11 (api:1/proto:86-101)
+file drbdsetup-84 new-resource r0
+file drbdsetup-84 new-minor r0 3 0
+file drbdsetup-84 attach 3 /dev/vdb /dev/vdb internal --resync-rate=2M --fencing=resource-and-stonith
+file drbdsetup-84 connect r0 ipv4:10.0.0.1:7789 ipv4:10.0.0.2:7789 --protocol=C
+handler /bin/sh -c /bin/sh\ /run/masterd-drbd/r0/fence-peer
+running     net {
+running         ping-timeout    	50; # 1/10 seconds
+running     }
+running             device			minor 3;
+running             meta-disk			internal;
+running                 fencing         	resource-and-stonith;
+generations 9F85E5F1C9D04A4F:0000000000000000:9F87E5F1C9D04A4F:0000000000000000:1:1:1:1:0:0:0
+boot enabled
+boot disabled`;
+
+Deno.test("judgeSetup() accepts the resource of the manual, also without its disk", () => {
+  const expected = { minor: "3", problems: [], isUnsafe: false, hasOwnChanges: false };
+  assert.deepEqual(judgeSetup("r0", GOOD), expected);
+  assert.deepEqual(judgeSetup("r0", GOOD.replace(/^running +(meta|fenc).*/gm, "")), expected);
+  assert.ok(judgeSetup("r0", GOOD.replace(":0000000000000000", ":1562187C4007ACA9")).hasOwnChanges);
+});
+
+Deno.test("judgeSetup() prints the lines that are missing, and tells what could lose data", () => {
+  const cases: [string | RegExp, string, RegExp, isUnsafe: boolean][] = [
+    ["protocol=C", "protocol=A", /net \{ protocol C; \}$/, true],
+    ["=resource-and-stonith", "=resource-only", /disk \{ fencing resource-and-stonith; \}$/, true],
+    ["/r0/fence", "/r1/fence", /fence-peer ".bin.sh .run.masterd-drbd.r0.fence-peer"; \}$/, true],
+    ["=C", "=C --allow-two-primaries=yes", /allow-two-primaries no;/, true],
+    ["=C", "=C --after-sb-0pri=discard-zero-changes", /after-sb-0pri disconnect;/, true],
+    ["=C", "=C --discard-my-data", /remove discard-my-data/, true],
+    ["=2M", "=2M --on-io-error=pass_on", /on-io-error detach;/, true],
+    [/^running +fencing.*/m, "", /^runs without disk.*drbdadm adjust r0$/, true],
+    [/ping-timeout.*/, "protocol B;", /^runs without net \{ protocol C/, true],
+    ["boot disabled", "startup drbdsetup-84 primary 3", /become-primary-on/, true],
+    ["new-resource r0", "new-minor r0 4 1", /several volumes/, true],
+    ["8.4.11", "9.2.7", /DRBD 9.2.7/, true],
+    [/^file.*/gm, "", /missing or invalid/, true],
+    [/.*/s, "", /install drbd-utils/, true],
+    [/\n.*/s, "", /modprobe drbd/, false],
+    [/^running.*/gm, "", /drbdadm up r0/, false],
+    ["boot enabled", "", /enable --now '?drbd@r0.target/, false],
+  ];
+  for (const [old, text, expected, isUnsafe] of cases) {
+    const setup = judgeSetup("r0", GOOD.replace(old, text));
+    assert.equal(setup.problems.length, 1, `${expected}: ${setup.problems}`);
+    assert.match(setup.problems[0]!, expected);
+    assert.equal(setup.isUnsafe, isUnsafe, `${expected}`);
+  }
+});
+
+Deno.test("parseState() reads one device of /proc/drbd", () => {
+  const text = `version: 8.4.11 (api:1/proto:86-101)
+ 0: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----
+    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:0
+ 1: cs:Unconfigured
+
+10: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r----s
+	[======>.............] sync'ed: 37.5% (22816/30720)K`;
+  const summary = (minor: string): string => Object.entries(parseState(text, minor)).join(" ");
+  assert.match(summary("0"), /Primary .*Unknown .*StandAlone .*DUnknown isSuspended,true$/);
+  assert.match(summary("10"), /SyncSource .*Inconsistent syncedPercent,37.5$/);
+  for (const minor of ["1", "2"]) assert.match(summary(minor), /Unconfigured disk,Diskless/);
+});
+
+Deno.test("masterd.jobmanager.drbd needs one name, units and a watchdog", async () => {
+  const problems = await problemsOf(load("masterd.jobmanager.drbd: r0"));
+  assert.match(
+    problems.join(),
+    /needs masterd.jobmanager.units.*needs masterd.jobmanager.watchdog/s,
+  );
+  for (const name of ["r0 r1", "all", "../r0", "-r"]) {
+    const [problem] = await problemsOf(load(`masterd.jobmanager.drbd: "${name}"`));
+    assert.match(problem!, /name of one DRBD resource/);
+  }
+});
