@@ -35,6 +35,7 @@ main() {
   if [[ " $* " == *" unit_cases "* && "${CASES:-}" != moves ]]; then
     tests/packages/image.sh mariadb-server redis-server
     export WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/packages/random_faults/earlier_release.sh 78575291)}"
+    (rm -rf .cache/ocf && mkdir .cache/ocf && cd .cache/ocf && apt-get -qq download resource-agents)
   fi
   [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
