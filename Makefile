@@ -66,7 +66,7 @@ test-packages: ## Installs, upgrades and removes the packages in Debian 12 with 
 	@tests/packages/run.sh
 	@tests/packages/cluster.sh
 
-test-vm: build ## Tests watchdogs, bonds, NFS and containers in virtual machines; needs root
+test-vm: build ## Tests watchdogs, bonds, NFS, DRBD and containers in virtual machines; needs root
 	@tests/vm/run.sh
 
 notices: ## Generates third_party after a change of Deno or a dependency; needs cargo and Maven

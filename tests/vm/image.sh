@@ -8,6 +8,7 @@ readonly PACKAGES=(
   systemd-sysv udev dbus kmod mount busybox-static openssh-server iproute2 procps
   ipmitool                            # for ipmi.sh
   e2fsprogs lvm2 nfs-kernel-server    # for nfs.sh
+  drbd-utils postgresql               # for drbd.sh
   certbot wireguard-tools podman crun # for unit_kinds.sh
 )
 
@@ -49,7 +50,7 @@ configure() {
   { echo 127.0.0.1 localhost && printf '10.78.0.%s host%s\n' 1 1 2 2 3 3; } >root/etc/hosts
   : >root/etc/machine-id
   rm -f root/etc/{hostname,resolv.conf}
-  rm -f root/etc/systemd/system/*.wants/{e2scrub*,*.timer,getty*,podman*,ipmi*,nfs*,rpcbind*,lvm2-monitor*,blk-availability*}
+  rm -f root/etc/systemd/system/*.wants/{e2scrub*,*.timer,getty*,podman*,ipmi*,nfs*,rpcbind*,postgresql*,lvm2-monitor*,blk-availability*}
   for unit in systemd-logind getty-static serial-getty@ttyS0 modprobe@; do
     ln -s /dev/null "root/etc/systemd/system/${unit}.service"
   done

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Runs the tests that need their own kernel, in virtual machines, with dist/masterd or MASTERD_BIN. Needs root.
 # It also needs two idle cores: in a guest that gets less than half a core, the guards of masterd look frozen.
-#   run.sh [watchdog|ipmi|bond|nfs|unit_kinds]...
+#   run.sh [watchdog|ipmi|bond|nfs|unit_kinds|drbd]...
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
@@ -10,7 +10,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 : "${STAGE_SILENCE_S:=1200}"
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-readonly PARTS=(watchdog ipmi bond nfs unit_kinds)
+readonly PARTS=(watchdog ipmi bond nfs unit_kinds drbd)
 
 main() {
   local part
@@ -20,8 +20,12 @@ main() {
   done
   tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
     mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
+  if [[ " $* " == *" drbd "* ]]; then
+    tools/apt.sh psql=postgresql-client jq=jq java=default-jre-headless
+    tools/build/zookeeper_jars.sh >/dev/null
+  fi
   tests/vm/image.sh
-  for part; do stage "${part}" unshare --net "tests/vm/${part}.sh"; done
+  for part; do stage "${part}" unshare --net --mount "tests/vm/${part}.sh"; done
   summary
 }
 

@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# A part of run.sh: follows docs/drbd.md on two guests with the real DRBD. A client outside writes to PostgreSQL during
+# faults. No acknowledged write may be lost, and no two hosts may be primary at once.
+# CASES selects functions `case_NAME` of drbd_cases.sh by NAME.
+set -euo pipefail
+# shellcheck source=tests/vm/pair.sh
+source tests/vm/pair.sh
+# shellcheck source=tests/vm/drbd_hosts.sh
+source tests/vm/drbd_hosts.sh
+# shellcheck source=tests/vm/drbd_checks.sh
+source tests/vm/drbd_checks.sh
+# shellcheck source=tests/vm/drbd_cases.sh
+source tests/vm/drbd_cases.sh
+# Most cases wait for the end of a session, so it is shorter than that of pair.sh.
+readonly SERVER_TICK_S=3
+readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time 60s \
+  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s -D masterd.jobmanager.watchdog-timeout=14s"
+
+# The first block of commands with the text, adapted to the guests and their slowness.
+page() { # TEXT
+  TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
+    sed -e '/^apt-get/d; s|/dev/sdx|/dev/vdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
+      -e "s/--witness host3 --secure/${OUTSIDE}/" \
+      -e 's/protocol C;/& ping-timeout 80;/'
+}
+
+create_resource() {
+  local n preparations=()
+  for n in 1 2; do
+    { prepare_guest "${n}" && on "${n}" "set -e; $(page apt-get && page create-md && page fstab)"; } &
+    preparations+=($!)
+  done
+  for n in "${preparations[@]}"; do wait "${n}"; done
+  on 1 "set -e; $(page mkfs)"
+}
+
+start_cluster() {
+  copy_binary
+  run "$(page 'masterd init')"
+  mkdir "${work}/operator"
+  on 1 tar -C /opt/masterd -ch conf | tar -C "${work}/operator" -x
+  await is_healthy
+  await find_roles
+  on "${leader}" "cd /; $(page 'CREATE USER')"
+  on 1 sync
+  on 2 sync
+}
+
+run_case() { # NAME
+  "case_$1"
+  [[ "$1" != without_record ]] || return 0
+  expect_recovery
+  echo "ok: $1: host${leader} has all of $(wc -l <"${work}/expected") acknowledged writes," \
+    "except $(wc -l <"${work}/given-up") that were given up, after ${SECONDS} s"
+}
+
+# An immutable file cannot be removed. Keeps the exit status.
+repair_disks() { # STATUS
+  chattr -i "${work}"/disk? || true
+  return "$1"
+}
+
+main() {
+  local name
+  : "${CASES:=$(grep -Po '^case_\K\w+' tests/vm/drbd_cases.sh)}"
+  for name in ${CASES}; do
+    declare -F "case_${name}" >/dev/null || { echo "There is no case ${name}" >&2 && exit 64; }
+  done
+  trap 'repair_disks $? && true; remove_guests' EXIT
+  prepare_hardware
+  start_servers 1 2 3
+  start_guest 1
+  start_guest 2
+  create_resource
+  start_cluster
+  start_client
+  expect_recovery
+  for name in ${CASES}; do run_case "${name}"; done
+}
+
+main "$@"

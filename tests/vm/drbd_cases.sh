@@ -1,0 +1,217 @@
+# shellcheck shell=bash
+# The cases of drbd.sh, in their order. Each begins with a healthy cluster, and leaves the repair of the networks to
+# `expect_recovery`. Sourced.
+# shellcheck disable=SC2154
+
+case_switchover() {
+  masterd switchover --to "host${standby}:8081" &>>"${work}/switchover.log"
+  expect_takeover
+}
+
+case_crash() {
+  crash
+  expect_takeover
+}
+
+case_witness() {
+  stop_servers 3
+  expect_service
+  await masterd switchover --to "host${standby}:8081" &>>"${work}/switchover.log"
+  expect_takeover
+  start_servers 3
+}
+
+reboot_guests() { # N...
+  local n
+  for n; do on "${n}" systemctl reboot || true; done
+  for n; do
+    await was_reset "${n}"
+    grep -aq 'reboot: Restarting system' "${work}/${n}/console"
+    start_guest "${n}"
+  done
+}
+
+case_reboot_of_leader() {
+  reboot_guests "${leader}"
+  expect_takeover
+}
+
+case_reboot_of_standby() {
+  reboot_guests "${standby}"
+  expect_service
+  is_primary "${leader}"
+}
+
+case_reboot_of_both() { reboot_guests 1 2; }
+
+case_power_of_leader() {
+  lose_guest "${leader}"
+  expect_takeover
+}
+
+case_power_of_both() {
+  local n
+  cut_link
+  for n in 1 2; do power_off "${n}"; done
+  repair_link
+  for n in 1 2; do start_guest "${n}"; done
+}
+
+# DRBD still has its link, so the leader can unmount.
+case_partition() {
+  disconnect "${leader}"
+  expect_takeover
+  not was_reset "${leader}"
+}
+
+case_partition_with_link() {
+  disconnect "${leader}"
+  cut_link
+  await was_reset "${leader}"
+  lose_guest "${leader}"
+  expect_takeover
+}
+
+# The service must wait for the leader, and must then return without the link.
+lose_only_replica() {
+  lose_guest "${leader}"
+  connect "${standby}"
+  expect_no_takeover
+  connect "${leader}"
+  expect_service
+  is_primary "${leader}"
+}
+
+case_link_then_leader() {
+  cut_link
+  expect_degraded
+  lose_only_replica
+}
+
+# This is also the power cut of the standby.
+case_standby_then_leader() {
+  lose_guest "${standby}"
+  expect_degraded
+  lose_only_replica
+}
+
+# Without its leader, the standby attaches a disk that could not even store that it has failed.
+case_disk_then_leader() {
+  break_disk "${standby}"
+  expect_degraded
+  lose_guest "${leader}"
+  repair_disk "${standby}"
+  await on "${standby}" grep -q cs:WFConnection /proc/drbd
+  on "${standby}" "$(page 'drbdadm attach')"
+  expect_no_takeover
+  connect "${leader}"
+  expect_service
+}
+
+case_resync_then_leader() {
+  on "${standby}" drbdadm disk-options --c-plan-ahead=0 --resync-rate=40k r0
+  cut_link
+  expect_degraded
+  on "${leader}" dd if=/dev/zero of=/var/lib/postgresql/filler bs=1M count=16 conv=fsync status=none
+  repair_link
+  await status_has 'any(..; .connection? == "SyncTarget" and .syncedPercent != null)'
+  expect_degraded
+  lose_only_replica
+  not on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')" &>"${work}/promote.log"
+  on "${standby}" 'grep -q ds:Inconsistent /proc/drbd && drbdadm adjust r0'
+}
+
+case_disk_of_leader() {
+  break_disk "${leader}"
+  expect_takeover
+  await reports drbd-degraded warning
+  repair_disk "${leader}"
+  on "${leader}" "$(page 'drbdadm attach')"
+}
+
+case_zookeeper_and_link() {
+  local count
+  stop_servers 1 2 3
+  cut_link
+  await reports drbd-blocked critical
+  count="$(write_count)"
+  not wait_for 10 has_written $((count + 1))
+  start_servers 1 2 3
+  await is_served_or_reset $((count + 10))
+  if was_reset "${leader}"; then start_guest "${leader}"; fi
+  expect_service
+}
+
+is_served_or_reset() { has_written "$1" || was_reset "${leader}"; }
+
+# The backup calls both replicas current, and the standby has been UpToDate all the time.
+case_restored_zookeeper() {
+  local id
+  cp -r "${work}/server1/version-2" "${work}/backup"
+  cut_link
+  expect_degraded
+  lose_guest "${leader}"
+  on "${standby}" systemctl stop "'masterd-*-jobmanager-*'"
+  stop_servers 1 2 3
+  for id in 1 2 3; do rm -r "${work}/server${id}/version-2" && cp -r "${work}/backup" "${work}/server${id}/version-2"; done
+  rm -r "${work}/backup"
+  start_servers 1 2 3
+  await status_has '.leader != null'
+  await status_has '.leader == null'
+  await masterd reset-failsafe --force &>"${work}/reset.log"
+  start_master "${standby}"
+  expect_no_takeover
+}
+
+start_master() { on "$1" 'cd /etc/systemd/system && systemctl start masterd-*-jobmanager-*.service'; }
+
+case_forced_promotion() {
+  acknowledged >"${work}/replicated"
+  cut_link
+  expect_degraded
+  lose_guest "${leader}"
+  expect_no_takeover
+  not on "${standby}" "cd /opt/masterd; $(page promote-replica)" &>"${work}/promote.log"
+  grep -Eq 'since [0-9]{4}' "${work}/promote.log"
+  not is_primary "${standby}"
+  on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
+  expect_takeover
+  give_up_lost_writes 'forced promotion'
+  not grep -qFf "${work}/lost" "${work}/replicated"
+  [[ "$(masterd events)" == *'stale replica accepted'* ]]
+
+  connect "${leader}"
+  repair_link
+  await had_split_brain
+  await reports drbd-split-brain critical
+  not masterd switchover --to "host${leader}:8081" &>>"${work}/switchover.log"
+  on "${leader}" "set -e; $(page discard-my-data)"
+  on "${standby}" "$(page 'drbdadm adjust')"
+  await is_healthy
+  sed -i /split-brain/d "${work}/roles.log"
+  masterd switchover --to "host${leader}:8081" &>>"${work}/switchover.log"
+  await is_primary "${leader}"
+}
+
+# Shows that the test can fail: hooks replace the key, and the handler always agrees. No case can follow this one.
+case_without_record() {
+  local n
+  for n in "${standby}" "${leader}"; do on "${n}" systemctl stop "'masterd-*-jobmanager-*'"; done
+  for n in 1 2; do
+    on "${n}" bash -e <<'END'
+sed -i 's/fence-peer ".*"/fence-peer "exit 7"/' /etc/drbd.d/r0.res
+sed -i '/jobmanager.drbd:/d' /opt/masterd/conf/flink-conf.yaml
+printf 'masterd.jobmanager.%s: drbdadm %s r0\n' before-start primary after-stop secondary >>/opt/masterd/conf/flink-conf.yaml
+sync
+END
+  done
+  for n in 1 2; do start_master "${n}"; done
+  expect_service
+  await find_roles
+  cut_link
+  await on "${leader}" grep -q Outdated /proc/drbd
+  expect_service
+  power_off "${leader}"
+  expect_takeover
+  give_up_lost_writes 'without the record'
+}
