@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
 # A part of run.sh: follows docs/drbd.md on two guests with the real DRBD. A client outside writes to PostgreSQL during
 # faults. No acknowledged write may be lost, and no two hosts may be primary at once.
-# CASES selects functions `case_NAME` of drbd_cases.sh by NAME.
+# CASES selects functions `case_NAME` of drbd_cases.sh by NAME. `forced_promotion` follows the advice of the findings
+# drbd-no-replica and drbd-split-brain.
 set -euo pipefail
 # shellcheck source=tests/vm/pair.sh
 source tests/vm/pair.sh
@@ -21,7 +22,8 @@ page() { # TEXT
   TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
     sed -e '/^apt-get/d; s|/dev/sdx|/dev/vdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
       -e "s/--witness host3 --secure/${OUTSIDE}/" \
-      -e 's/protocol C;/& ping-timeout 80;/'
+      -e 's/protocol C;/& ping-timeout 50; socket-check-timeout 5;/' \
+      -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/'
 }
 
 create_resource() {

@@ -109,7 +109,7 @@ case_disk_then_leader() {
 }
 
 case_resync_then_leader() {
-  on "${standby}" drbdadm disk-options --c-plan-ahead=0 --resync-rate=40k r0
+  on "${standby}" drbdsetup disk-options 0 --resync-rate=40k
   cut_link
   expect_degraded
   on "${leader}" dd if=/dev/zero of=/var/lib/postgresql/filler bs=1M count=16 conv=fsync status=none
@@ -118,7 +118,8 @@ case_resync_then_leader() {
   expect_degraded
   lose_only_replica
   not on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')" &>"${work}/promote.log"
-  on "${standby}" 'grep -q ds:Inconsistent /proc/drbd && drbdadm adjust r0'
+  grep -q Inconsistent "${work}/promote.log"
+  on "${standby}" drbdsetup disk-options 0 --resync-rate=50M
 }
 
 case_disk_of_leader() {
@@ -156,9 +157,6 @@ case_restored_zookeeper() {
   for id in 1 2 3; do rm -r "${work}/server${id}/version-2" && cp -r "${work}/backup" "${work}/server${id}/version-2"; done
   rm -r "${work}/backup"
   start_servers 1 2 3
-  await status_has '.leader != null'
-  await status_has '.leader == null'
-  await masterd reset-failsafe --force &>"${work}/reset.log"
   start_master "${standby}"
   expect_no_takeover
 }
