@@ -20,6 +20,7 @@ import {
   waysToContinue,
 } from "./application_rules.ts";
 import { refusal } from "./errors.ts";
+import { withoutPermissionToDropState } from "./job/arguments.ts";
 import type { ApplicationHosts } from "./job/hosts.ts";
 import { describeMismatch } from "./job/origin.ts";
 import type { ApplicationStore } from "./job/store.ts";
@@ -184,7 +185,9 @@ function isResumed(
   if (previous !== undefined && !hasEnded(previous) && (isRunning || jobIds.length > 0)) {
     const recorded = previous.program?.arguments ?? [];
     const accepted = [recorded, ["--job-id", previous.jobId, ...recorded]];
-    if (accepted.some((list) => isSameList(given, list))) return true;
+    // The operator's script still has the permission that an upgrade or a resume has removed from the record.
+    const forms = [given, withoutPermissionToDropState(given)];
+    if (accepted.some((list) => forms.some((form) => isSameList(form, list)))) return true;
     throw refusal(
       isRunning
         ? "An application with other arguments is running. Change them with masterd job upgrade -- ARGUMENTS; if it has no job yet, run masterd stop-cluster"

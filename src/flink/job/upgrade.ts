@@ -16,10 +16,12 @@ import {
   hasEnded,
   isSameList,
   newApplication,
+  type Program,
   randomId,
   type Upgrade,
 } from "../application.ts";
 import { incomplete, refusal } from "../errors.ts";
+import { withoutPermissionToDropState } from "./arguments.ts";
 import type { JobControl, StartResult } from "./control.ts";
 import { fixedSettings, formerSettings } from "./fixed_settings.ts";
 import type { JarFile } from "./hosts.ts";
@@ -130,7 +132,7 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
   await control.stopDaemons();
   if (upgrade) await hosts.install(program, upgrade.to);
   let next = newApplication(
-    program.jars ? program : await hosts.program(program.arguments),
+    programFor(path, program.jars ? program : await hosts.program(program.arguments), application),
     path,
   );
   if (program === upgrade?.from) next = withFormerSettings(next, upgrade, access);
@@ -140,6 +142,15 @@ export async function resumeJob({ from }: JobRequest, access: JobAccess): Promis
     `Resuming the application from ${shown(path)}, as job ${next.jobId}. ${ageOf(timeMs)}.`,
   );
   await finishResume(next, access);
+}
+
+/**
+ * The permission to drop state was given for the state from which `last` has started. With any other, it would hide that
+ * an operator of the job starts from nothing.
+ */
+function programFor(state: string, program: Program, last: Application): Program {
+  if (isSameState(state, last.origin)) return program;
+  return { ...program, arguments: withoutPermissionToDropState(program.arguments) };
 }
 
 async function finishResume(application: Application, access: JobAccess): Promise<void> {
@@ -182,11 +193,17 @@ async function begin(application: Application, options: Options): Promise<void> 
   await control.requireReady(isEnded ? undefined : application);
   const origin = isEnded ? await chooseOrigin(application, options) : undefined;
   const from = program.jars ? program : await hosts.program(program.arguments);
-  const to = await hosts.program(options.arguments ?? program.arguments, jar);
+  const args = options.arguments ?? withoutPermissionToDropState(program.arguments);
+  const to = await hosts.program(args, jar);
   requireUsableArguments({ from, to }, flink);
   requireRestorable(to, flink);
   if (!isEnded) {
     requireWayBack(application, { flink, hasChangelog: await control.hasChangelog(application) });
+  }
+  if (!options.arguments && !isSameList(args, program.arguments)) {
+    output.print(
+      "The new job must restore all state. To let it drop some again, repeat all arguments after --, with --allowNonRestoredState.",
+    );
   }
   const path = Object.keys(to.jars).find((path) => to.jars[path] === jar?.sum);
   if (jar) output.print(`Staging ${jar.file} on all hosts, to replace ${path}.`);
@@ -270,7 +287,12 @@ async function install(
     ...isBack ? withFormerSettings(next, upgrade, options) : next,
     originMs: upgrade.savepointMs,
     skippedState: application.skippedState,
-    upgrade: { ...upgrade, step: isBack ? "restarting" : "starting" },
+    upgrade: {
+      ...upgrade,
+      step: isBack ? "restarting" : "starting",
+      // The new record does not tell from which state the previous job has started.
+      from: programFor(upgrade.savepoint!, upgrade.from, application),
+    },
   });
 }
 

@@ -19,11 +19,13 @@ const sumOf = (program?: Program) => program!.jars!["lib/job.jar"]!;
 const withJar = (sum: string) => ({ jar: { file: "job.jar", sum } });
 
 /** A running application. Its effect with the number `crashAt` takes place, but the command does not learn that. */
-async function application({ crashAt = 0, version = "1.20.5", settings = [] as string[] } = {}) {
+async function application(
+  { crashAt = 0, version = "1.20.5", settings = [] as string[], args = ["one"] } = {},
+) {
   await using flink = await flinkWith(settings, { version });
   const zk = new FakeZooKeeper();
   const store = new ApplicationStore(zk.asZooKeeper, { flink, signal });
-  const first = newApplication({ arguments: ["one"], jars: { "lib/job.jar": OLD } });
+  const first = newApplication({ arguments: args, jars: { "lib/job.jar": OLD } });
   await store.replace(undefined, first);
   const world = {
     jar: OLD,
@@ -397,3 +399,49 @@ Deno.test("a repeated resume verifies the job that an interrupted one has starte
   });
   await assert.rejects(upgradeJob({}, cluster), /Choose a state with --from/);
 });
+
+Deno.test("an upgrade may drop state only if its own arguments allow that", async () => {
+  for (
+    const permission of [
+      ["-n"],
+      ["--allowNonRestoredState"],
+      ["-Dexecution.state-recovery.ignore-unclaimed-state=true"],
+      ["-D", "execution.savepoint.ignore-unclaimed-state=true"],
+    ]
+  ) {
+    // The last word belongs to the job.
+    const args = ["-j", "Job", ...permission, "one", "-n"];
+    const cluster = await application({ args });
+    await upgradeJob(withJar(NEW), cluster);
+    await cluster.zk.createPath(`/flink/default/jobgraphs/${(await cluster.store.read())!.jobId}`);
+    await cluster.start(args);
+    await upgradeJob({ arguments: args }, cluster);
+    await upgradeJob({}, cluster);
+    assert.deepEqual(cluster.runs(), [
+      `${NEW} --fromSavepoint /savepoint -j Job one -n`,
+      `${NEW} --fromSavepoint /savepoint ${args.join(" ")}`,
+      `${NEW} --fromSavepoint /savepoint -j Job one -n`,
+    ]);
+  }
+});
+
+for (const [state, kept] of [["/first", "-n "], ["/other", ""]]) {
+  Deno.test(`a rollback or a resume from ${kept ? "the same state keeps" : "another state loses"} the permission to drop state`, async () => {
+    const ended = async () => {
+      const cluster = await application({ args: ["-s", "/first", "-n", "one"] });
+      await cluster.store.update(cluster.first, { end: endedNow("failed") });
+      return cluster;
+    };
+    const resumed = await ended();
+    await resumeJob({ from: state }, resumed);
+    const reverted = await ended();
+    await assert.rejects(upgradeJob({ ...withJar(BROKEN), from: state }, reverted), /runs again/);
+    const givenUp = await ended();
+    const control = { ...givenUp.control, startDaemons: () => Promise.reject(new Error("crash")) };
+    await assert.rejects(upgradeJob({ ...withJar(NEW), from: state }, { ...givenUp, control }));
+    await resumeJob({ from: state }, givenUp);
+    for (const { runs } of [resumed, reverted, givenUp]) {
+      assert.equal(runs().at(-1), `${OLD} --fromSavepoint ${state} -s /first ${kept}one`);
+    }
+  });
+}
