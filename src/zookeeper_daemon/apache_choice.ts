@@ -15,8 +15,9 @@ export const DEBIAN_HOME = "/usr/share/zookeeper";
 /** What Debian's jar does not refer to: a logging backend, and the classes for TLS. */
 const DEBIAN_JARS = ["/usr/share/java/slf4j-simple.jar", "/usr/share/java/netty-codec.jar"];
 
+/** Java 21 is the only version that RHEL 8, 9 and 10 all have. */
 export const INSTALL_JAVA =
-  "apt-get install default-jre-headless, or dnf install java-17-openjdk-headless";
+  "apt-get install default-jre-headless, or dnf install java-21-openjdk-headless";
 
 /** `host`: Debian's package, or else Flink's copy. */
 export type Origin = "shipped" | "host";

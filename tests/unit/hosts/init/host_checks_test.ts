@@ -81,7 +81,7 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   [
     "the shipped ZooKeeper, but no Java",
     { hasJava: false, server: SHIPPED },
-    /^error: .*apt-get install default-jre-headless, or dnf install java/,
+    /^error: .*apt-get install default-jre-headless, or dnf install java-21-openjdk-headless/,
   ],
   [
     "an old ZOOKEEPER_HOME",
