@@ -2,9 +2,11 @@
  * The next start of the ZooKeeper servers of this host, as commands see it.
  * @module
  */
+import type { Problem } from "../base/config_error.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { localHostTest, resolveLocalNames } from "../config/local_host.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
+import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
 import { runAsServer } from "../hosts/servers/server_user.ts";
 import type { StartReport, StartStep } from "../hosts/servers/start_steps.ts";
@@ -129,4 +131,10 @@ export async function describeServers(call: LocalCall): Promise<DescribedServer[
 
 export function serverLine({ id, description, problem }: DescribedServer): string {
   return `# ZooKeeper server ${id}: ${problem ?? `this host would start ${description}`}`;
+}
+
+/** An upgrade that an earlier release runs prints these warnings of check-config, and nothing else of this version. */
+export function versionWarnings(servers: readonly DescribedServer[]): Problem[] {
+  return versionNotes(servers.map(({ hostVersion }) => ({ version: hostVersion })))
+    .map(({ sentence, advice }) => ({ message: `${sentence}; ${advice}` }));
 }

@@ -26,6 +26,8 @@ export interface ApacheCopy {
   /** `home`: ZOOKEEPER_HOME selects it. */
   readonly origin: Origin | "home";
   readonly description: string;
+  /** Only of Debian's package. */
+  readonly version?: string;
   /** Empty if the jars must first be unpacked from the binary. */
   readonly classPath: readonly string[];
   /** The files that the server must be able to read. */
@@ -103,6 +105,7 @@ async function debianCopy(
   return {
     origin: "host",
     description: `Apache ZooKeeper ${version}, from the host's package`,
+    version,
     classPath: [debianJar, ...DEBIAN_JARS],
     jars: [debianJar],
   };

@@ -39,6 +39,8 @@ export const StartReport = v.object({
   /** What the trial server has reported. */
   version: v.optional(v.string()),
   problem: v.optional(v.string()),
+  /** The version of the host's package, if that is what a server of an ensemble would start. */
+  hostVersion: v.optional(v.string()),
 });
 
 export async function runStartStep(step: StartStep, signal: AbortSignal): Promise<StartReport> {
@@ -64,6 +66,9 @@ async function runStep(step: StartStep, signal: AbortSignal): Promise<StartRepor
     report.origin = (await planNextStart({ ...server, only: undefined })).apache?.origin ??
       "embedded";
     report.description = start.apache?.description ?? "the embedded server";
+    if (start.apache?.origin === "host" && start.zooCfg.servers.length > 1) {
+      report.hostVersion = start.apache.version;
+    }
     if (step.act === "try" || step.act === "select") await requireSwitchable(start);
     if (step.act === "try" || step.act === "check") await check(start, step);
     if (step.act === "try") report.version = await tryServer(start.apache!, start, signal);

@@ -14,7 +14,7 @@ import { printWarnings } from "../../errors.ts";
 import { EXIT_CONFIGURATION, EXIT_OK, EXIT_UNREACHABLE } from "../../../base/exit_codes.ts";
 import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
-import { describeServers, serverLine } from "../../local_servers.ts";
+import { describeServers, serverLine, versionWarnings } from "../../local_servers.ts";
 import { checkUnitLimits } from "../../../diagnosis/preflight/unit_limits.ts";
 
 const REMOVALS = {
@@ -43,17 +43,18 @@ export async function checkConfig(context: CommandContext): Promise<number> {
   const ofServer = preflight.zooCfg
     ? await checkServerSecrets(preflight.zooCfg, source.confDir)
     : [];
+  const zookeeper = await describeServers({ ...loaded, context, signal });
   const findings = joinFindings([
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
     { warnings: [...await checkAccess(loaded), ...ofServer] },
     { warnings: await checkUnitLimits(loaded.configuration, { signal }) },
+    { warnings: versionWarnings(zookeeper) },
     online,
   ]);
   const problems = findings.problems.toSorted(byPlace);
   const warnings = findings.warnings.toSorted(byPlace);
   const lease = summarizeLease(loaded, preflight.zooCfg);
-  const zookeeper = await describeServers({ ...loaded, context, signal });
   if (context.options.flag("json")) {
     const placed = (list: readonly Problem[]) =>
       list.map(({ mayPass: _, ...problem }) => ({ ...problem, place: formatPlace(problem) }));
