@@ -275,3 +275,13 @@ fact("the error about state of the guest user names the key that opens it", asyn
     assert.match((await failureOf(act(), "denied")).message, /masterd.storage.hdfs.user: dr.who/);
   }
 });
+
+fact("the error about a user name that HDFS rejects names the key", async () => {
+  for (const user of ["ann@corp.example", "11100215"]) {
+    await using storage = await open({ user });
+    await assert.rejects(
+      storage.write(newName("state-rejected"), words("new"), { signal }),
+      /masterd\.storage\.hdfs\.user/,
+    );
+  }
+});

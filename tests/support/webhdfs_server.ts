@@ -131,6 +131,10 @@ export abstract class WebHdfsServer {
 
   #authenticate({ parameters }: WebHdfsCall): void {
     const { tokens } = this.cluster.options;
+    if (!/^[A-Za-z_][\w.-]*\$?$/.test(parameters["user.name"] || "guest")) {
+      const message = 'Invalid value for webhdfs parameter "user.name"';
+      throw new JavaException("IllegalArgumentException", message, 400);
+    }
     if (tokens === undefined || tokens.includes(parameters.delegation ?? "")) return;
     const reason = `InvalidToken: token (${parameters.delegation}) can't be found in cache`;
     throw new JavaException(

@@ -24,6 +24,14 @@ Deno.test("each request contains the configured user, if any", async () => {
   assert.ok(cluster.calls.every(({ parameters }) => !parameters["user.name"]));
 });
 
+Deno.test("the error about a user name that HDFS rejects names the key", async () => {
+  await using cluster = WebHdfsCluster.start();
+  for (const user of ["ann@corp.example", "11100215"]) {
+    await using storage = await openDirectory(cluster, { user });
+    await assert.rejects(storage.write(NAME, pieces(5), { signal }), /masterd.storage.hdfs.user/);
+  }
+});
+
 Deno.test("each request contains the token, and uses a renewed one", async () => {
   const tokens = ["FIRST"];
   await using cluster = WebHdfsCluster.start({ tokens });

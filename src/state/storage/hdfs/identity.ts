@@ -9,6 +9,9 @@ export type Fields = Readonly<Record<string, string>>;
 /** Why a server did not authenticate a request. */
 export type Refusal = "kerberos-required" | "invalid-credentials";
 
+/** The default of dfs.webhdfs.user.provider.user.pattern. A cluster may allow more, so masterd refuses no name. */
+const USUAL_NAME = /^[A-Za-z_][\w.-]*\$?$/;
+
 /** Authenticates WebHDFS requests with a delegation token or a user name, if configured. */
 export class Identity implements AsyncDisposable {
   readonly #user: string | undefined;
@@ -93,6 +96,12 @@ export class PasswordIdentity extends Identity {
     const pair = `${this.#login.user}:${await readPassword(this.#login.passwordFile)}`;
     return { authorization: `Basic ${new TextEncoder().encode(pair).toBase64()}` };
   }
+}
+
+/** What to do if a request with these parameters was rejected, and its user name may be why. Otherwise empty. */
+export function userNameAdvice({ "user.name": name }: Fields = {}): string {
+  if (name === undefined || USUAL_NAME.test(name)) return "";
+  return `; by default, HDFS accepts no user name like ${name}: set another one in masterd.storage.hdfs.user`;
 }
 
 /** Removes a token from a text, and any value in the place of one. */

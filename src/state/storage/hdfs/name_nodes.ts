@@ -6,7 +6,7 @@ import type { TlsFiles } from "../../../net/tls/files.ts";
 import { isStorageError, StorageError, type StorageErrorKind } from "../errors.ts";
 import type { HttpAnswer } from "../../../net/http/client/client.ts";
 import { classifyError, refusalOf, UnexpectedAnswer } from "./answers.ts";
-import type { Fields, Identity, Refusal } from "./identity.ts";
+import { type Fields, type Identity, type Refusal, userNameAdvice } from "./identity.ts";
 import { operationUrl } from "./webhdfs_url.ts";
 import { describeExchange, storageExchange, StorageExchangeError } from "../http.ts";
 
@@ -15,6 +15,8 @@ const ROUNDS_WITHOUT_ANSWER = 3;
 // One for the switch to Kerberos, one for a refused token.
 const MAX_RECOVERIES = 2;
 const MAX_ERROR_BYTES = 256 * 1024;
+/** The statuses for an invalid parameter and a failed authentication. Which one a user name gets depends on the version. */
+const REJECTIONS = [400, 401];
 
 /** A storage operation. */
 export interface Act {
@@ -201,7 +203,8 @@ export class NameNodes {
     }
     this.#noteActive(index);
     const who = failure.error === "denied" ? ` (called ${identity.description})` : "";
-    const message = `Cannot ${call.act}: ${detail}${who}`;
+    const advice = REJECTIONS.includes(answer.status) ? userNameAdvice(call.parameters) : "";
+    const message = `Cannot ${call.act}: ${detail}${who}${advice}`;
     throw new RefusedError(failure.error, message, {
       ...failure,
       refusal: refusalOf(answer, failure),
