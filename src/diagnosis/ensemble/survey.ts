@@ -1,6 +1,7 @@
 import { resolveHost } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort, type HostPort } from "../../config/values/host_port.ts";
+import { connect } from "../../net/connect.ts";
 import { isLoopback, isWildcard } from "../../net/locality.ts";
 import { clientListener, type ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import type { ZooServer } from "../../config/zoo_cfg/server_address.ts";
@@ -23,8 +24,12 @@ export interface SurveyOptions {
   tls?: AccessSettings["tls"];
   /** How long a server may take to accept and answer. */
   limitMs: number;
+  /** A second, longer limit for a TLS server that accepts connections. The first handshake of a busy JVM takes seconds. */
+  handshakeLimitMs?: number;
   signal: AbortSignal;
 }
+
+const CONNECT_LIMIT_MS = 1000;
 
 /** Asks all servers at once; rejects only if the signal aborts. */
 export async function surveyQuorum(
@@ -38,10 +43,39 @@ export async function surveyQuorum(
       return { id, host, isObserver, state: { kind: "not-asked", ...target } };
     }
     const tls = clientListener(zooCfg, server) === undefined ? options.tls : undefined;
-    const state = await stateOf(target, { ...options, tls, serverName: host });
+    const state = await askPatiently(target, { ...options, tls, serverName: host });
     return { id, host, isObserver, address: formatHostPort(target), state };
   });
   return await Promise.all(survey);
+}
+
+async function askPatiently(
+  server: HostPort,
+  options: SurveyOptions & { serverName: string },
+): Promise<ServerState> {
+  const { tls, handshakeLimitMs } = options;
+  const state = await stateOf(server, options);
+  const isLate = state.kind === "unreachable" && state.isSilent;
+  if (!isLate || !tls || !handshakeLimitMs || !await acceptsConnections(server, options)) {
+    return state;
+  }
+  return await stateOf(server, { ...options, limitMs: handshakeLimitMs });
+}
+
+/** The kernel answers for a busy process, but not for a lost host. */
+async function acceptsConnections(
+  { host: hostname, port }: HostPort,
+  { signal }: SurveyOptions,
+): Promise<boolean> {
+  try {
+    const open = async (signal: AbortSignal) =>
+      (await connect({ hostname, port }, { signal })).close();
+    await abandonAfter(open, { act: "Connecting", timeoutMs: CONNECT_LIMIT_MS, signal });
+    return true;
+  } catch {
+    signal.throwIfAborted();
+    return false;
+  }
 }
 
 /**

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { CREATOR_ACL } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
 import { freePort } from "../../support/ports.ts";
+import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
@@ -96,10 +97,15 @@ Deno.test("an optional login that fails is skipped until an ACL needs it", async
 
 Deno.test("server checks use TLS, and a replaced certificate must have the name of the server", async () => {
   await using secured = await SecuredServer.start({ transport: "TLS", login: "none" });
-  const zooCfg = `server.1=localhost\nsecureClientPort=${secured.tlsAddress.split(":")[1]}\n`;
+  await using slow = TcpProxy.start({ target: `127.0.0.1:${secured.tlsAddress.split(":")[1]}` });
+  const zooCfg = `server.1=localhost\nsecureClientPort=${slow.port}\n`;
   await Deno.writeTextFile(secured.path("conf/zoo.cfg"), zooCfg);
-  // On a busy machine, the first handshake of a JVM takes longer than the command waits.
-  await until(() => secured.run("quorum-status"), ({ text }) => text.includes("standalone"));
+  // Like a JVM on a busy machine, the server does not finish its first handshake in time.
+  await slow.setMode("hold-replies");
+  const status = secured.run("quorum-status");
+  await until(() => slow.acceptedCount, (count) => count > 1);
+  await slow.setMode("pass");
+  assert.match((await status).text, /standalone/);
   await secured.issueCertificates(["other.test"]);
   await assertRefused(await secured.configure(), /is for other.test, not for localhost/);
   await using _zk = await open(

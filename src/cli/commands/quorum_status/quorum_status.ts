@@ -23,6 +23,8 @@ import { requireKey } from "../../key_access.ts";
 
 /** The timeout of a request to a server. */
 const REQUEST_TIMEOUT_MS = 3000;
+/** For the second request to a slow TLS server. With --wait, the next round takes its place. */
+const HANDSHAKE_TIMEOUT_MS = 15_000;
 /** The shortest timeout of a request, even if --wait ends earlier. */
 const MIN_REQUEST_TIMEOUT_MS = 1000;
 const INTERVAL_MS = 200;
@@ -65,11 +67,12 @@ async function awaitQuorum(
 ): Promise<QuorumStatus> {
   const isLocal = localHostTest();
   const deadline = monotonicNow() + (waitMs ?? 0);
+  const handshakeLimitMs = waitMs === undefined ? HANDSHAKE_TIMEOUT_MS : undefined;
   let joinDeadline = Infinity;
   while (true) {
     const leftMs = waitMs === undefined ? Infinity : Math.round(deadline - monotonicNow());
     const limitMs = Math.max(MIN_REQUEST_TIMEOUT_MS, Math.min(REQUEST_TIMEOUT_MS, leftMs));
-    const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, tls, signal });
+    const servers = await surveyQuorum(zooCfg, { isLocal, limitMs, handshakeLimitMs, tls, signal });
     const verdict = evaluateQuorum(zooCfg, servers);
     const { hasQuorum, canChange, isGrowing } = verdict;
     joinDeadline = hasQuorum ? Math.min(joinDeadline, monotonicNow() + JOIN_TIMEOUT_MS) : Infinity;
