@@ -83,7 +83,7 @@ function surveyScript(units: readonly string[], homeDir: string): string {
 }
 
 function restartCommand(unit: string, timeoutMs: number): string {
-  const message = `[ERROR] ${unit} did not start: see journalctl -u ${unit}`;
+  const message = `[ERROR] ${unit} did not become ready: see journalctl -u ${unit}`;
   return `timeout --foreground ${
     timeoutMs / 1000
   } $( ((EUID == 0)) || echo sudo -n) systemctl restart ${unit} || ` +

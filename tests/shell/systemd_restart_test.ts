@@ -45,5 +45,5 @@ Deno.test("rolling-restart.sh ignores a stopped unit and the unit of another ins
 Deno.test("rolling-restart.sh names the journal of a unit that does not start", async () => {
   const { result, errors } = await restartWorker({ UNIT_EXIT_CODE: "1" });
   assert.deepEqual(result, { code: 1, byUnit: true, byScript: false });
-  assert.match(errors, /did not start: see journalctl -u masterd-taskmanager\.service/);
+  assert.match(errors, /did not become ready: see journalctl -u masterd-taskmanager\.service/);
 });

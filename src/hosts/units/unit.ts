@@ -141,7 +141,7 @@ export async function startUnit(
   },
   settings: DaemonSettings,
 ): Promise<boolean> {
-  const { kind, host, timeouts: { startMs }, output } = settings;
+  const { kind, host, output } = settings;
   const { running, stopped: [unit] } = await selectUnits(name, settings);
   if (unit === undefined) {
     if (kind === "zookeeper") {
@@ -156,6 +156,19 @@ export async function startUnit(
   }
   const isReady = await prepare?.(unit);
   output.print(`Starting ${kind} daemon on host ${host} (${unit.name}).`);
+  await launchUnit(unit, { ...settings, isReady });
+  return true;
+}
+
+/** Returns when the daemon of a stopped unit is ready, or at the timeout if it only lacks ZooKeeper. */
+export async function launchUnit(
+  unit: Unit,
+  { isReady, timeouts: { startMs }, output }: {
+    isReady?: () => Promise<boolean>;
+    timeouts: { startMs: number };
+    output: Pick<DaemonSettings["output"], "printError">;
+  },
+): Promise<void> {
   const deadline = monotonicNow() + startMs;
   try {
     await unit.systemd.control(["start", unit.name], { timeoutMs: startMs });
@@ -163,11 +176,22 @@ export async function startUnit(
       if (monotonicNow() > deadline) throw new Error("it does not accept connections");
       await sleep(POLL_INTERVAL_MS);
     }
-    return true;
   } catch (cause) {
+    if (await waitsForZooKeeper(unit)) {
+      return output.printError(
+        `[WARN] ${unit.name} runs, but has not reached ZooKeeper within ${startMs / 1000} s. ` +
+          "It keeps trying: see masterd doctor.",
+      );
+    }
     output.printError(await lastOutput(unit));
     throw new OperationError(`${unit.name} did not start: ${(cause as Error).message}`, { cause });
   }
+}
+
+/** A daemon sends its status as soon as it runs, and reports to be ready when it is connected. Each run starts without a status. */
+async function waitsForZooKeeper({ name, systemd }: Unit): Promise<boolean> {
+  const read = (property: string) => systemd.property(name, property).catch(() => "");
+  return await read("SubState") === "start" && await read("StatusText") !== "";
 }
 
 /**
