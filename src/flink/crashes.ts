@@ -5,7 +5,7 @@ import type { Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { CommandEnd, RunEnd } from "../supervisor/command_state.ts";
 import { countOomKills, type CrashCause, RunOutput } from "./run_output.ts";
-import type { SupervisorReport } from "./supervisor_report.ts";
+import type { Blocker, SupervisorReport } from "./supervisor_report.ts";
 
 /** A crash after a longer run starts a new series. */
 const SERIES_MS = 300_000;
@@ -23,10 +23,19 @@ interface Run {
   startMs: number;
 }
 
+type Crash = Partial<CrashCause> & { blocker?: Blocker };
+
+interface Options {
+  logger: Logger;
+  findDamagedResult: (signal: AbortSignal) => Promise<Blocker | undefined>;
+  countOomKills?: typeof countOomKills;
+}
+
 /** Adds the causes of a daemon's crashes to its report, and tells a crash loop from single crashes. */
 export class Crashes {
   readonly #report: LatestValue<SupervisorReport>;
   readonly #logger: Logger;
+  readonly #findDamagedResult: Options["findDamagedResult"];
   readonly #countOomKills: typeof countOomKills;
   #run: Run | undefined;
   #explaining = Promise.resolve();
@@ -35,10 +44,11 @@ export class Crashes {
 
   constructor(
     report: LatestValue<SupervisorReport>,
-    options: { logger: Logger; countOomKills?: typeof countOomKills },
+    options: Options,
   ) {
     this.#report = report;
     this.#logger = options.logger;
+    this.#findDamagedResult = options.findDamagedResult;
     this.#countOomKills = options.countOomKills ?? countOomKills;
   }
 
@@ -89,24 +99,27 @@ export class Crashes {
     end: CommandEnd,
     run: Run,
     signal: AbortSignal,
-  ): Promise<Partial<CrashCause> | undefined> {
+  ): Promise<Crash | undefined> {
     if (end.signal === "SIGKILL") {
       return await this.#countOomKills({ signal }) > run.oomKills
         ? { cause: OUT_OF_MEMORY }
         : undefined;
     }
     if (SIGNALS.includes(end.signal ?? end.code)) return undefined;
-    return end.code === 0 ? {} : await run.output.cause({ signal }) ?? {};
+    const crash: Crash = end.code === 0 ? {} : await run.output.cause({ signal }) ?? {};
+    if (!crash.isOfRecovery) return crash;
+    const { jobId } = crash;
+    return { ...crash, blocker: jobId ? { jobId } : await this.#findDamagedResult(signal) };
   }
 
-  #record(crash: Partial<CrashCause> | undefined): void {
-    const { cause, isOfRecovery } = crash ?? {};
+  #record(crash: Crash | undefined): void {
+    const { cause, isOfRecovery, blocker } = crash ?? {};
     this.#count = crash ? 1 + (this.#lastRunMs < SERIES_MS ? this.#count : 0) : 0;
     if (cause) this.#logger.error("Flink has crashed", { cause });
     this.#update({
       lastCause: cause,
       crashLoop: this.#count >= LOOP_CRASHES ? this.#count : undefined,
-      ...isOfRecovery && { recoveryFailure: cause },
+      ...isOfRecovery && { recoveryFailure: cause, blocker },
     });
   }
 

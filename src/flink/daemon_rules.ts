@@ -1,7 +1,8 @@
 import { listed } from "../base/text/phrases.ts";
+import { quoted } from "../base/text/shell_word.ts";
 import { type Rule, rule, some } from "../diagnosis/rules/finding.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
-import { type SupervisorReport, unsharedStorage } from "./supervisor_report.ts";
+import { type Blocker, type SupervisorReport, unsharedStorage } from "./supervisor_report.ts";
 
 const FIX_CAUSE =
   "Fix the cause; `masterd logs` has the details. Each restart reads Flink's configuration again, " +
@@ -55,13 +56,14 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
           .filter(({ recoveryFailure }) => recoveryFailure),
       ),
     onlyWarns: (_, { jobs }) => jobs !== undefined,
-    sentence: (failed) =>
-      `The last attempt to take over the jobs ended JobManager ${
+    sentence: (failed, snapshot) =>
+      `${describeBlocker(snapshot)}The last attempt to take over the jobs ended JobManager ${
         listed(failed.map(({ name, recoveryFailure }) => `${name} (${recoveryFailure})`))
       }`,
-    advice: ([first]) =>
-      "Check that its host has the files in high-availability.storageDir, and the same version of Flink. " +
-      `When it is a standby again, test it: \`masterd switchover ${first!.name} --force\``,
+    advice: ([first], snapshot) =>
+      wayPastBlocker(snapshot) ??
+        "Check that its host has the files in high-availability.storageDir, and the same version of Flink. " +
+          `When it is a standby again, test it: \`masterd switchover ${first!.name} --force\``,
   }),
   rule({
     name: "jobmanagers-crashing",
@@ -105,6 +107,42 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
       "This warning ends when that supervisor delivers an event or is restarted, or after a day",
   }),
 ];
+
+/**
+ * Flink runs no job if it cannot recover one (FLINK-5193). That job is to blame only if all running JobManagers have
+ * failed because of it: a single one may just lack a mount.
+ */
+export function commonBlocker({ jobManagers, jobs = [] }: FlinkSnapshot): Blocker | undefined {
+  const blockers = reportsOf(jobManagers).map(({ blocker }) => blocker);
+  const [first] = blockers;
+  // A supervisor forgets the failure only some seconds after its JobManager has recovered the jobs.
+  if (jobs.some((job) => job.id === first?.jobId && job.state !== "INITIALIZING")) return undefined;
+  return blockers.every((blocker) => blocker?.jobId === first?.jobId) ? first : undefined;
+}
+
+function describeBlocker(snapshot: FlinkSnapshot): string {
+  const { jobId, resultFile } = commonBlocker(snapshot) ?? {};
+  if (jobId === undefined || snapshot.jobs !== undefined) return "";
+  const fact = resultFile
+    ? `the result of job ${jobId} in ${resultFile} is damaged`
+    : `Flink cannot recover job ${jobId}`;
+  return `No job runs, because ${fact}. `;
+}
+
+function wayPastBlocker(snapshot: FlinkSnapshot): string | undefined {
+  const { jobId, resultFile } = commonBlocker(snapshot) ?? {};
+  if (jobId === undefined || snapshot.jobs !== undefined) return undefined;
+  const repair = resultFile
+    ? "That job has ended. So "
+    : "Check the mounts and the version of Flink on all hosts, or restore the file. Otherwise, ";
+  if (snapshot.application) {
+    return `${repair}to continue the application from its last checkpoint, run \`masterd stop-cluster\` and \`masterd job upgrade\``;
+  }
+  return `${repair}to let the other jobs run, give it up with \`masterd job dismiss ${jobId}\`` +
+    (resultFile
+      ? `, and then delete the file: rm ${quoted(resultFile)}`
+      : ". Then submit it again from its last checkpoint");
+}
 
 function reportsOf(daemons: readonly { supervisor?: SupervisorReport }[]): SupervisorReport[] {
   return daemons.flatMap(({ supervisor }) => supervisor ?? []);

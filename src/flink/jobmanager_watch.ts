@@ -230,7 +230,7 @@ async function forgetRecoveryFailure(
     const { jobManagers, jobs } = await cluster.collect();
     const leads = jobManagers.some((one) => one.role === "leader" && isSameName(one.name, name));
     if (leads && jobs?.every(({ state }) => state !== "INITIALIZING") && pid === report.value.pid) {
-      report.set({ ...report.value, recoveryFailure: undefined });
+      report.set({ ...report.value, recoveryFailure: undefined, blocker: undefined });
     }
   }
 }

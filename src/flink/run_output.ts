@@ -7,6 +7,8 @@ export interface CrashCause {
   cause: string;
   /** Whether a JobManager failed to take over the jobs. */
   isOfRecovery: boolean;
+  /** The job that it could not recover. */
+  jobId?: string;
 }
 
 const MAX_BYTES = 256 * 1024;
@@ -19,7 +21,9 @@ const EXCEPTION =
 const JVM_FAILURE =
   /^(?:# +|Terminating due to java\.lang\.)((?:SIG[A-Z]+|There is insufficient memory|Internal Error|OutOfMemoryError)\b.*)/m;
 const RECOVERY =
-  /Could not (?:recover job|start recovered job|retrieve (?:submitted|JobResults))|JobMaster for job \w+ failed/;
+  /Could not (?:recover job|start recovered job|retrieve (?:submitted|(?:Job|Application)Results))|JobMaster for job \w+ failed/;
+const UNRECOVERED_JOB =
+  /(?:Could not (?:recover job with job id|start recovered job)|JobMaster for job) ([0-9a-f]{32})\b/;
 /** What Flink's scripts and the JVM print before, or after, the actual reason. */
 const NOISE =
   /^(?:\s|$|Starting \w+ as a console|Setting \w+=|Picked up |WARNING: |Error: (?:A fatal exception|Could not create the Java)|\[ERROR\] (?:The execution result|Could not get JVM|Raw output))/;
@@ -71,7 +75,8 @@ export function crashCause(
   const cause = JVM_FAILURE.exec(output)?.[1] ??
     (fatal ? rootCause(fatal) ?? fatal.split("\n")[0] : causeWithoutError({ log, output }));
   if (cause === undefined) return undefined;
-  return { cause: shortText(cause.trim()), isOfRecovery: RECOVERY.test(fatal) };
+  const jobId = UNRECOVERED_JOB.exec(fatal)?.[1];
+  return { cause: shortText(cause.trim()), isOfRecovery: RECOVERY.test(fatal), jobId };
 }
 
 function causeWithoutError({ log, output }: { log: string; output: string }): string | undefined {

@@ -23,6 +23,7 @@ import type { Application } from "./application.ts";
 import { type FlinkRun, followApplication } from "./application_supervision.ts";
 import { Crashes } from "./crashes.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
+import { findDamagedResult } from "./damaged_results.ts";
 import { FLINK_DAEMONS } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { evictLostLeaders } from "./jobmanager_eviction.ts";
@@ -176,7 +177,11 @@ class FlinkProcess implements AsyncDisposable {
       onResumed: (gapMs) => this.#resumed(gapMs),
       logger,
     });
-    this.#crashes = new Crashes(this.report, options);
+    this.#crashes = new Crashes(this.report, {
+      logger,
+      findDamagedResult: (signal) =>
+        findDamagedResult(options.flink, { application: this.#application, signal }),
+    });
     const currentArgv = () =>
       launch.argv({ application: this.#application, resourceId: this.report.value.resourceId });
     const currentRelay = () => launch.relay(this.#application);

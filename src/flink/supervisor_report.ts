@@ -26,6 +26,12 @@ const StorageCheck = v.object({
   problem: orAbsent(Printable),
 });
 
+export type Blocker = v.InferOutput<typeof Blocker>;
+const Blocker = v.object({
+  jobId: v.pipe(v.string(), v.regex(/^[0-9a-f]{32}$/)),
+  resultFile: orAbsent(v.pipe(v.string(), v.maxLength(4096), v.regex(/^\/\P{C}*$/u))),
+});
+
 const Interruption = v.pipe(
   v.object({
     what: Printable,
@@ -57,6 +63,8 @@ const SupervisorReport = v.object({
   crashLoop: orAbsent(v.number()),
   /** Why a JobManager exited when it took over the jobs, until it has led successfully. */
   recoveryFailure: orAbsent(Printable),
+  /** The job that has caused that failure, and its result file if that is damaged. */
+  blocker: orAbsent(Blocker),
   storage: orAbsent(v.array(StorageCheck)),
   /** Those of its host, while there is an application. */
   jars: orAbsent(Jars),

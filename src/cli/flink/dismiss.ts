@@ -2,6 +2,7 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_OK } from "../../base/exit_codes.ts";
 import { failureText } from "../../diagnosis/text.ts";
 import { dismissApplication } from "../../flink/application_start.ts";
+import { commonBlocker } from "../../flink/daemon_rules.ts";
 import { incomplete, refusal } from "../../flink/errors.ts";
 import { currentFailures, type FailedJob, updateFailedJobs } from "../../flink/failed_jobs.ts";
 import { ApplicationStore } from "../../flink/job/store.ts";
@@ -12,7 +13,7 @@ import { requireZooKeeper } from "./zookeeper.ts";
 
 const TIMEOUT_MS = 10_000;
 
-/** Ends the finding of a failed job, or of an application that has ended. */
+/** Ends the finding of a failed job, of one that no JobManager can recover, or of an application that has ended. */
 export function dismissJob(context: CommandContext): Promise<number> {
   const { options } = context;
   const flink = context.flink!;
@@ -27,6 +28,16 @@ export function dismissJob(context: CommandContext): Promise<number> {
     const job = currentFailures(snapshot).find(isWanted);
     const store = new ApplicationStore(zk, { flink, signal });
     const application = await store.read();
+    const blocker = commonBlocker(snapshot);
+    if (application === undefined && blocker?.jobId === wanted) {
+      await store.forgetSessionJob(wanted);
+      context.print(
+        blocker.resultFile
+          ? `Dismissed job ${wanted}. Now delete ${blocker.resultFile}.`
+          : `Dismissed job ${wanted}. Its checkpoints stay in the storage, and the next leader runs the other jobs.`,
+      );
+      return EXIT_OK;
+    }
     if (application?.jobId === (job?.id ?? wanted)) {
       const stopDaemons = () => operations.stop();
       await dismissApplication(application, { store, snapshot, stopDaemons, print: context.print });

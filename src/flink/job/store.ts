@@ -140,15 +140,17 @@ export class ApplicationStore {
 
   /** Keeps the next leader from recovering the job. Its checkpoints stay in the storage. */
   async forgetJob({ jobId }: Application): Promise<void> {
-    const parents = [...Object.values(jobParents(this.#flink)), joinPath(this.#namespace, "jobs")];
     // Flink 2.3 also stores the application.
-    for (
-      const path of [
-        flinkNode(this.#flink, "applications"),
-        ...parents.map((one) => joinPath(one, jobId)),
-      ]
-    ) {
-      await this.#request((signal) => this.#deleteTree(path, signal));
+    const applications = flinkNode(this.#flink, "applications");
+    await this.#request((signal) => this.#deleteTree(applications, signal));
+    await this.forgetSessionJob(jobId);
+  }
+
+  /** The same for one of several jobs. */
+  async forgetSessionJob(jobId: string): Promise<void> {
+    const parents = [...Object.values(jobParents(this.#flink)), joinPath(this.#namespace, "jobs")];
+    for (const parent of parents) {
+      await this.#request((signal) => this.#deleteTree(joinPath(parent, jobId), signal));
     }
   }
 
@@ -171,7 +173,10 @@ export class ApplicationStore {
   #request<T>(step: (signal: AbortSignal) => Promise<T>): Promise<T> {
     const attempt = (signal: AbortSignal): Promise<T> =>
       retryOnConnectionLoss(() => step(signal), { signal })
-        .catch((error) => isZkError(error, "BadVersion") ? attempt(signal) : Promise.reject(error));
+        // A supervisor has written meanwhile, or a JobManager that tries to recover a job has locked its node.
+        .catch((error) =>
+          isZkError(error, "BadVersion", "NotEmpty") ? attempt(signal) : Promise.reject(error)
+        );
     return abandonAfter(attempt, {
       act: "A request to ZooKeeper",
       timeoutMs: TIMEOUT_MS,

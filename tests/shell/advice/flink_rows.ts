@@ -3,16 +3,19 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { connect } from "#zookeeper";
 import type { FlinkSnapshot, JobManagerSnapshot } from "../../../src/flink/snapshot.ts";
 import { fakeFlink } from "../../support/flink/fake_flink.ts";
 import { sourceScript } from "../../support/hosts/installation.ts";
 import { run } from "../../support/login_shell.ts";
 import { freePort } from "../../support/ports.ts";
+import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { type Row, type Site, untilFindings, untilOnly } from "./row.ts";
 
 const START = "masterd start-cluster";
+const BLOCKER = "b".repeat(32);
 
 export async function openFlink(): Promise<Site> {
   await using stack = new AsyncDisposableStack();
@@ -85,6 +88,23 @@ async function stopWithSavepoint(site: Site): Promise<void> {
   await untilFindings(site, ([first]) => first!.name === "application-ended");
 }
 
+async function storeBlocker({ home }: Site): Promise<void> {
+  const [quorum] = /(?<=quorum: ).*/.exec(await Deno.readTextFile(`${home}/conf/config.yaml`))!;
+  const signal = testTimeout();
+  await using zk = await connect(quorum, { signal });
+  await zk.createPath(`/flink/default/jobgraphs/${BLOCKER}/locks`, { signal });
+}
+
+/** A standby that has failed to recover the jobs keeps its finding until it has led. */
+async function testStandby(site: Site): Promise<void> {
+  await untilFindings(
+    site,
+    (all) =>
+      all.every(({ name, severity }) => name === "recovery-failed" && severity === "warning"),
+  );
+  await sh(`masterd switchover ${(await jobManager(site, "standby")).name} --force`)(site);
+}
+
 const failJob = inApplication(sh("echo 163 >new; mv new exit"));
 const replaceJar = inApplication(sh("cp usrlib/job.jar previous; echo changed >>usrlib/job.jar"));
 const installFlink2 = sh("mv lib/flink-dist-1.jar lib/flink-dist-2.3.0.jar");
@@ -140,6 +160,33 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
       sh("rm unrecoverable-*"),
       (site) => until(() => jobManager(site, "standby"), Boolean),
       "masterd switchover",
+    ],
+  },
+  {
+    finding: "recovery-failed",
+    when: "a lost file of one job",
+    isSlow: true,
+    cause: async (site) => {
+      await sh(`masterd stop-cluster; mkdir lost; touch lost/${BLOCKER}`)(site);
+      await storeBlocker(site);
+      await site.type(START);
+    },
+    follow: [`masterd job dismiss ${BLOCKER}`, testStandby],
+  },
+  {
+    finding: "recovery-failed",
+    when: "a damaged result",
+    isSlow: true,
+    cause: (site) =>
+      site.type(
+        `masterd stop-cluster; mkdir results; touch results/${BLOCKER}_DIRTY.json
+        echo "job-result-store.storage-path: $PWD/results" >>conf/config.yaml; ${START}`,
+      ),
+    follow: [
+      `masterd job dismiss ${BLOCKER}`,
+      sh(`eval "$(masterd doctor | sed -n 's/.*delete the file: //p')"`),
+      testStandby,
+      sh("sed -i /^job-result-store/d conf/config.yaml"),
     ],
   },
   {

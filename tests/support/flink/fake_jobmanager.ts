@@ -65,6 +65,15 @@ function stopWithSavepoint({ triggerId, targetDirectory }: Record<string, string
   });
 }
 
+function crash(message: string): never {
+  const { FLINK_LOG_DIR, FLINK_IDENT_STRING } = Deno.env.toObject();
+  appendFileSync(
+    `${FLINK_LOG_DIR}/flink-${FLINK_IDENT_STRING}-standalonesession-0-${Deno.hostname()}.log`,
+    `2026-01-02 03:04:05,678 ERROR Entrypoint [] - Fatal error: ${message}\n`,
+  );
+  Deno.exit(2);
+}
+
 Deno.serve({ hostname: "127.0.0.1", port }, async (request) => {
   if (existsSync("deny")) return new Response("", { status: 401 });
   const replies = existsSync("replies.json")
@@ -99,13 +108,14 @@ while (
     .startsWith(`${Deno.pid}-`)
 ) await sleep(100);
 appendFileSync("roles", `${port} leads\n`);
-if (existsSync(`unrecoverable-${port}`)) {
-  const { FLINK_LOG_DIR, FLINK_IDENT_STRING } = Deno.env.toObject();
-  appendFileSync(
-    `${FLINK_LOG_DIR}/flink-${FLINK_IDENT_STRING}-standalonesession-0-${Deno.hostname()}.log`,
-    "2026-01-02 03:04:05,678 ERROR Entrypoint [] - Fatal error: Could not recover job 1\n",
-  );
-  Deno.exit(2);
+if (existsSync(`unrecoverable-${port}`)) crash("Could not recover job 1");
+for (const id of existsSync("lost") ? readdirSync("lost") : []) {
+  if (await zk.exists(`/flink/default/jobgraphs/${id}`)) {
+    crash(`Could not recover job with job id ${id}.`);
+  }
+}
+if (existsSync("results") && readdirSync("results").length > 0) {
+  crash("Could not retrieve JobResults");
 }
 if (existsSync(`unable-${port}`)) Deno.exit(2);
 const leader = { address: `http://127.0.0.1:${port}`, leaderSessionId: crypto.randomUUID() };

@@ -64,6 +64,7 @@ Deno.test("Crashes reports a loop of crashes, but not of signals, and only cause
   let oomKills = 0;
   const crashes = new Crashes(report, {
     logger: SILENT_LOGGER,
+    findDamagedResult: () => Promise.resolve(undefined),
     countOomKills: () => Promise.resolve(oomKills),
   });
   await crashes.beforeStart(files, options);

@@ -733,7 +733,7 @@ Configuration:
   zookeeper-would-not-start:
     meaning: >-
       A ZooKeeper server lacks something for [its next start](monitoring.md#the-next-start), such as
-      Java, a jar, a key store or access to its data. A running server is not affected yet.
+      Java, a jar, a key store, access to its data or an enabled unit. A running server is not affected yet.
     remedy: >-
       Repair that before the server or its host restarts. If you correct `JAVA_HOME` or
       `ZOOKEEPER_HOME`, restart the server afterwards, because masters test with the variables of
@@ -789,7 +789,11 @@ Daemons of Flink:
       answers.
     remedy: >-
       Check that its host has the files in `high-availability.storageDir`, and the same version of
-      Flink. When it is a standby again, test it with `masterd switchover HOST:PORT --force`.
+      Flink. When it is a standby again, test it with `masterd switchover HOST:PORT --force`. If all
+      JobManagers fail because a file of one job is lost or damaged, the finding names that job.
+      Restore the file, or let the other jobs run with `masterd job dismiss ID`. If the file is a
+      result, `ID_DIRTY.json`, delete it afterwards; in remote storage, you must find it yourself.
+      For an application, run `masterd stop-cluster` and `masterd job upgrade` instead.
   rest-unreadable:
     meaning: >-
       The leader's REST API does not list the jobs and TaskManagers, so masterd cannot tell whether

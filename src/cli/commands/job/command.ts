@@ -10,7 +10,8 @@ export const JOB: Declaration = {
   notes: [
     "  upgrade  stops an application with a savepoint, and continues it with the new jar or arguments",
     "  resume   starts an ended application from its newest savepoint or retained checkpoint",
-    "  dismiss  forgets the failed job with this name or ID, or the ended application with this job ID",
+    "  dismiss  forgets the failed job with this name or ID, or the ended application with this job ID;",
+    "           with the ID of a job that no JobManager can recover, it lets the other jobs run",
     "",
     "Exit codes:",
     "   0  done",
