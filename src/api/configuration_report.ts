@@ -37,6 +37,8 @@ export const ConfigurationReport = v.object({
   expiring: orAbsent(validItems(Printable, MAX_NAMES)),
   /** Why a ZooKeeper server of its host would not start again. */
   serverProblems: orAbsent(validItems(Printable, MAX_NAMES)),
+  /** Set if a test has not ended in time, so that a part of this report is from an earlier one. */
+  isStale: orAbsent(v.boolean()),
 });
 
 /** Whether a restart changes the command or its hooks, so that their present faults may end with it. */

@@ -911,6 +911,9 @@ components:
               type: array
               description: Why a ZooKeeper server of its host would not start again; absent if all would
               items: { type: string }
+            isStale:
+              type: boolean
+              description: True if a test has not ended in time, so that a part of this report is from an earlier one
             expiring:
               type: array
               description: A sentence for each certificate that expires soon

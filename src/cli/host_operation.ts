@@ -21,12 +21,7 @@ export async function runOperation(
   configuration: Configuration,
   act: (operation: Operation) => Promise<number>,
 ): Promise<number> {
-  const { options, environment } = context;
-  const clusterId = options.text("zookeeperNamespace");
-  const properties = [
-    ...options.list("property"),
-    ...(clusterId === undefined ? [] : [`high-availability.cluster-id=${clusterId}`]),
-  ];
+  const { environment } = context;
   using counterpart = localCounterpart(context);
   return await interruptible(context, async (signal) => {
     using line = new ProgressLine(environment.TERM === "dumb" ? undefined : context.terminal);
@@ -34,26 +29,36 @@ export async function runOperation(
       line.show("");
       print(text);
     };
+    const operation = operationFor(context, { configuration, signal });
     return await act({
-      installation: {
-        ...findDirectories(context),
-        version: VERSION,
-        properties,
-        environment,
-      },
-      ssh: {
-        ...sshSettings(configuration.env.sshOptions, environment, configuration),
-        onFailure: counterpart.onFailure,
-      },
+      ...operation,
+      ssh: { ...operation.ssh, onFailure: counterpart.onFailure },
       output: {
         print: aboveLine(context.print),
         printError: aboveLine(context.printError),
         progress: (text) => line.show(text),
         isBrief: context.isBrief,
       },
-      signal,
     });
   }, () => undefined);
+}
+
+/** What a call of other hosts needs, except for its output. */
+export function operationFor(
+  context: CommandContext,
+  { configuration, signal }: { configuration: Configuration; signal: AbortSignal },
+): Omit<Operation, "output"> {
+  const { options, environment } = context;
+  const clusterId = options.text("zookeeperNamespace");
+  const properties = [
+    ...options.list("property"),
+    ...(clusterId === undefined ? [] : [`high-availability.cluster-id=${clusterId}`]),
+  ];
+  return {
+    installation: { ...findDirectories(context), version: VERSION, properties, environment },
+    ssh: sshSettings(configuration.env.sshOptions, environment, configuration),
+    signal,
+  };
 }
 
 /** Parses an argument like a line of conf/masters or conf/workers. */

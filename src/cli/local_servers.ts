@@ -8,9 +8,9 @@ import { localHostTest, resolveLocalNames } from "../config/local_host.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
-import { runAsServer } from "../hosts/servers/server_user.ts";
+import { findServerUnit, runAsServer } from "../hosts/servers/server_user.ts";
 import type { StartReport, StartStep } from "../hosts/servers/start_steps.ts";
-import { usedServerIds } from "../zookeeper_daemon/next_start.ts";
+import { bootProblem, usedServerIds } from "../zookeeper_daemon/next_start.ts";
 import type { CommandContext } from "./command_context.ts";
 import { findDirectories } from "./configuration_files.ts";
 import { OPEN_RISK } from "../config/zoo_cfg/secure_settings.ts";
@@ -57,6 +57,17 @@ export async function localServerIds({ context, configuration }: LocalCall): Pro
   return usedServerIds(zooCfg, { zookeeper, isLocal });
 }
 
+/** Tests the next start of a server, also at boot, without sudo. Throws if this user cannot. */
+export async function inspectLocalServer(peerId: number, call: LocalCall): Promise<StartReport> {
+  const report = await runLocalStep({ act: "check", peerId }, { ...call, isPassive: true });
+  const { environment } = call.context;
+  const unit = await findServerUnit({ ...findDirectories(call.context), environment, peerId });
+  return {
+    ...report,
+    problem: report.problem ?? (unit && await bootProblem(unit.name, environment)),
+  };
+}
+
 /** For doctor. */
 export async function checkLocalServers(
   call: LocalCall,
@@ -65,10 +76,7 @@ export async function checkLocalServers(
   const peerIds = await localServerIds(call);
   for (const peerId of peerIds) {
     try {
-      const { problem, origin, description } = await runLocalStep({ act: "check", peerId }, {
-        ...call,
-        isPassive: true,
-      });
+      const { problem, origin, description } = await inspectLocalServer(peerId, call);
       if (problem) serverProblems.push(`server ${peerId}: ${problem}`);
       if (origin === "home") {
         localServerNotes.push(`ZooKeeper server ${peerId} would start ${description}`);

@@ -40,6 +40,8 @@ export interface ClusterSnapshot {
   host?: HostCheck;
   /** Why a ZooKeeper server of this host would not start again; only doctor knows that. */
   serverProblems?: readonly string[];
+  /** The same for hosts without a master, with the name of the host. */
+  remoteServerProblems?: readonly string[];
   localServerNotes?: readonly string[];
 }
 

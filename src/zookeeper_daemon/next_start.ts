@@ -15,6 +15,7 @@ import { resolveEmbeddedZooCfg } from "../config/zoo_cfg/embedded_server.ts";
 import { JAAS_FILE_KEY } from "../config/zoo_cfg/known_settings.ts";
 import { clientListener, type ZooCfg } from "../config/zoo_cfg/zoo_cfg.ts";
 import { listDirectory } from "../os/files.ts";
+import { isDisabled } from "../os/systemd/boot.ts";
 import { type ApacheCopy, type ApacheSearch, chooseApache, findJava } from "./apache_choice.ts";
 import { dataDirectoriesOf, isOwnDirectory } from "./data_directory.ts";
 import { APACHE, EMBEDDED, embeddedDirectory, refuseEmbeddedData } from "./embedded_directory.ts";
@@ -35,6 +36,8 @@ export interface NextStart extends LocalServer {
   readonly apache?: ApacheCopy;
 }
 
+/** The last record of a ZIP file without a comment, such as each shipped jar. */
+const ZIP_END = { bytes: 22, signature: 0x06054b50 };
 const FILE_SETTING =
   /Store\.(?:location|passwordPath)$|^java\.security\.(?:auth\.login\.config|krb5\.conf)$/;
 
@@ -117,7 +120,30 @@ export async function checkNextStart(start: NextStart): Promise<string[]> {
     ...await namedFiles(start),
   ];
   for (const path of files) await requireReadable(path);
+  for (const path of apache?.shipped ? apache.jars : []) await requireCompleteJar(path);
   return files;
+}
+
+/** Finds an empty or truncated jar. Checksums would take too long in a master. */
+async function requireCompleteJar(path: string): Promise<void> {
+  using file = await Deno.open(path);
+  const end = new Uint8Array(ZIP_END.bytes);
+  await file.seek(Math.max(0, (await file.stat()).size - end.length), Deno.SeekMode.Start);
+  await file.read(end);
+  if (new DataView(end.buffer).getUint32(0, true) !== ZIP_END.signature) throw damagedJar(path);
+}
+
+export function damagedJar(path: string): StartError {
+  return new StartError(`${path} is damaged: install masterd again`);
+}
+
+/** Why a server would not start at the next boot, if it has this unit. A disabled unit does not prevent a restart. */
+export async function bootProblem(
+  unit: string,
+  environment: Environment,
+): Promise<string | undefined> {
+  if (!await isDisabled(unit, environment)) return undefined;
+  return `its unit ${unit} is disabled: run masterd install-units`;
 }
 
 /** Key stores, the JAAS file, and the keytabs of the server in that file. */

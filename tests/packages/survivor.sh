@@ -43,6 +43,25 @@ lose_leader_and_witness() {
   power_off $((3 - survivor)) 3
 }
 
+# As an operator does to end a maintenance without ZooKeeper.
+restart_master() {
+  local script="/opt/masterd/bin/jobmanager.sh" address="host${survivor} 8081" output
+  output="$(on "${survivor}" "${script} stop ${address} && MASTERD_START_TIMEOUT=15 ${script} start ${address} 2>&1")"
+  [[ "${output}" == *"runs, but has not reached ZooKeeper"* ]]
+}
+
+# The masters test their own servers, and nothing but doctor tests that of the witness.
+break_next_starts() {
+  on 3 mv /usr/bin/java /root
+  reports "would not start again: server 3: Cannot run java*(on host3)"
+  on 3 mv /root/java /usr/bin
+  local n
+  for n in 2 3; do on "${n}" "cd /etc/systemd/system && systemctl disable --quiet masterd*zookeeper*.service"; done
+  wait_for 60 reports "server 2: its unit*is disabled*server 3: its unit*is disabled"
+  masterd install-units >/dev/null
+  wait_for 60 masterd doctor
+}
+
 take_over() {
   wait_for 120 reports "no quorum*masterd takeover --force"
   local started="${SECONDS}"
@@ -68,10 +87,12 @@ return_in_order() { # N N
 main() {
   create_network
   install_cluster
+  break_next_starts
   observe_holders &
   observer=$!
 
   lose_leader_and_witness
+  restart_master
   take_over
   return_in_order $((3 - survivor)) 3
 

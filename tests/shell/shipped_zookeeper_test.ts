@@ -206,7 +206,9 @@ Deno.test("an ensemble with TLS keeps Debian's version until migrate-zookeeper f
   assert.equal(await servers.versions(1, 2, 3), old);
 
   await servers.masterd("start-cluster --wait=110");
-  for (const view of ["status --wait=110", "status --json", "doctor", "doctor --json", "check-config"]) {
+  for (
+    const view of ["status --wait=110", "status --json", "doctor", "doctor --json", "check-config"]
+  ) {
     await until(
       () => servers.masterd(view, "any"),
       (text) => /can lose state.*masterd migrate-zookeeper/.test(text),

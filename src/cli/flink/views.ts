@@ -21,7 +21,8 @@ import { interruptible } from "../interruption.ts";
 import { LiveScreen, ProgressLine } from "../screen.ts";
 import { paintService } from "../commands/status/report.ts";
 import { showWaiting, waitOf } from "../commands/status/waiting.ts";
-import { checkLocalServers } from "../local_servers.ts";
+import { checkServers } from "../doctor_servers.ts";
+import { masterdForFlink } from "../../flink/host_control.ts";
 
 const WATCH_INTERVAL_MS = 1000;
 
@@ -89,10 +90,9 @@ export function doctor(context: CommandContext): Promise<number> {
   const { configuration } = context.flink!;
   const name = targetOf(context.options, configuration.rest.port);
   return inspect(context, async (cluster, signal) => {
-    const snapshot = {
-      ...await cluster.collect(),
-      ...await checkLocalServers({ context, configuration, signal }),
-    };
+    const collected = await cluster.collect();
+    const call = { context, configuration, commandOf: masterdForFlink, signal };
+    const snapshot = { ...collected, ...await checkServers(collected, call) };
     const findings = [
       ...diagnoseFlink(snapshot).findings,
       ...name ? [prospect(name, snapshot)] : [],

@@ -1,3 +1,4 @@
+import { poll } from "../../base/async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { localHostTest } from "../../config/local_host.ts";
@@ -9,6 +10,9 @@ import { failureText } from "../text.ts";
 import type { OpenStorage } from "../checks/storage.ts";
 import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
 import type { PreflightOptions } from "../preflight/preflight.ts";
+
+const STALE_LIMIT_MS = 5000;
+const STALE_INTERVAL_MS = 200;
 
 /** Collects everything for `masterd doctor`: also permissions, ZooKeeper's clock, the storage and this host. */
 export async function collectEverything(
@@ -38,7 +42,19 @@ async function collectCluster(
   signal: AbortSignal,
 ): Promise<ClusterSnapshot> {
   await using cluster = await ClusterCollector.open(configuration, { signal });
-  return (await collectStatus(cluster, { signal })).snapshot;
+  // The first request makes a master test its files and servers, which can take longer than it lets a request wait.
+  return await poll(
+    async () => (await collectStatus(cluster, { signal })).snapshot,
+    (snapshot) => staleNotes(snapshot).length === 0,
+    { timeoutMs: STALE_LIMIT_MS, intervalMs: STALE_INTERVAL_MS, signal },
+  );
+}
+
+/** Names the masters whose reports may be outdated, for example because a disk hangs. */
+export function staleNotes({ masters }: ClusterSnapshot): string[] {
+  return masters.filter(({ configuration }) => configuration?.isStale).map(({ name }) =>
+    `${name} has not finished the test of its files and ZooKeeper servers; check its disks and its load`
+  );
 }
 
 function withCheck(

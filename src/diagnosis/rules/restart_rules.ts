@@ -30,7 +30,11 @@ export const ZOOKEEPER_WOULD_NOT_START: Rule = rule({
     const own = (snapshot.serverProblems ?? []).filter((fact) =>
       !ofMasters.some((known) => known.startsWith(fact))
     );
-    return some([...ofMasters, ...own.map((fact) => `${fact} (on this host)`)]);
+    return some([
+      ...ofMasters,
+      ...own.map((fact) => `${fact} (on this host)`),
+      ...snapshot.remoteServerProblems ?? [],
+    ]);
   },
   sentence: (facts) => `ZooKeeper would not start again: ${facts.join("; ")}`,
   advice: () =>

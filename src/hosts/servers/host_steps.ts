@@ -16,7 +16,9 @@ import { StartReport } from "./start_steps.ts";
 export async function askHost(
   server: ServerDaemon,
   args: readonly string[],
-  { commandOf = masterdCommand, ...operation }: Operation & { commandOf?: typeof masterdCommand },
+  { commandOf = masterdCommand, ...operation }: Omit<Operation, "output"> & {
+    commandOf?: typeof masterdCommand;
+  },
 ): Promise<StartReport> {
   const { installation } = operation;
   const properties = installation.properties.flatMap((text) => ["-D", text]);

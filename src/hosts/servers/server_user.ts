@@ -38,9 +38,7 @@ const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/b
 
 /** Throws if this user cannot act as that of the server. A server that masterd does not run here passes `check`. */
 export async function runAsServer(wanted: StartStep, caller: Caller): Promise<StartReport> {
-  const unit = (await findUnits(wanted)).find(({ kind, instance }) =>
-    kind === "zookeeper" && instance === `${wanted.peerId}`
-  );
+  const unit = await findServerUnit(wanted);
   const { uid, ...account } = unit
     ? await accountOfUnit(unit, caller)
     : await accountOfScripts(wanted, caller);
@@ -74,6 +72,14 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
     ...["env", "-i", `PATH=${SYSTEMD_PATH}`, ...ownProgram(), "zookeeper-start", "step"],
   ], { input: JSON.stringify(step), cwd: "/", timeoutMs: 2 * TRIAL_TIMEOUT_MS });
   return v.parse(StartReport, JSON.parse(reply));
+}
+
+export async function findServerUnit(
+  server: Pick<StartStep, "homeDir" | "confDir" | "environment" | "peerId">,
+): Promise<Unit | undefined> {
+  return (await findUnits(server)).find(({ kind, instance }) =>
+    kind === "zookeeper" && instance === `${server.peerId}`
+  );
 }
 
 async function accountOfScripts(step: StartStep, { isPassive }: Caller): Promise<Account> {

@@ -10,7 +10,7 @@ import { formatJavaProperty } from "../../config/zoo_cfg/java_properties.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { stateOf } from "../../diagnosis/ensemble/server_state.ts";
 import type { ApacheCopy } from "../../zookeeper_daemon/apache_choice.ts";
-import type { NextStart } from "../../zookeeper_daemon/next_start.ts";
+import { damagedJar, type NextStart } from "../../zookeeper_daemon/next_start.ts";
 import { javaCommand, serverCommand } from "../daemons/apache_zookeeper.ts";
 import { sha256Of } from "../deploy/manifest.ts";
 import { call } from "../units/systemd.ts";
@@ -28,7 +28,7 @@ const OF_ENSEMBLE =
 export async function tryJava(apache: ApacheCopy, start: NextStart): Promise<void> {
   for (const jar of apache.shipped ? apache.jars : []) {
     if (await sha256Of(jar) === apache.shipped!.sums.get(basename(jar))) continue;
-    throw new StartError(`${jar} is damaged: install masterd again`);
+    throw damagedJar(jar);
   }
   await call([...await sharingJava(apache, start), "-version"], { cwd: "/" }).catch((cause) => {
     throw new StartError(`Java does not start: ${cause.message}`, { cause });

@@ -22,8 +22,20 @@ export async function startsAtBoot(environment: Environment): Promise<boolean | 
   const { MASTERD_UNIT: unit, MASTERD_READY_FILE: isFromScript } = environment;
   if (isFromScript) return false;
   if (!unit) return undefined;
-  const exists = (...parts: string[]) => Deno.lstat(join(...parts)).then(() => true, () => false);
   return await exists(enabledDirectory("system", environment), unit) ||
     await exists(enabledDirectory("user", environment), unit) &&
       await exists("/var/lib/systemd/linger", `${environment.USER}`);
+}
+
+/** Whether the file of a unit is installed, but the unit is not enabled. */
+export async function isDisabled(unit: string, environment: Environment): Promise<boolean> {
+  for (const scope of ["system", "user"] as const) {
+    if (!await exists(unitDirectory(scope, environment), unit)) continue;
+    return !await exists(enabledDirectory(scope, environment), unit);
+  }
+  return false;
+}
+
+function exists(...parts: string[]): Promise<boolean> {
+  return Deno.lstat(join(...parts)).then(() => true, () => false);
 }

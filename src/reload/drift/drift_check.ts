@@ -77,12 +77,12 @@ export class DriftCheck {
     }
   }
 
-  /** If the disk does not answer in time, returns the last report, if any. */
+  /** If the disk does not answer in time, returns the last report, if any, as a stale one. */
   report(timeoutMs = PATIENCE_MS): Promise<ConfigurationReport | undefined> {
     const reading = this.#reading ??= this.#read().then((report) => this.#last = report)
       .finally(() => this.#reading = undefined);
     return abandonAfter(() => reading, { act: "Reading the configuration", timeoutMs })
-      .catch(() => this.#last);
+      .catch(() => this.#last && { ...this.#last, isStale: true });
   }
 
   /** Notes with which files each run of the leader's command starts, until the signal aborts. */
@@ -144,6 +144,7 @@ export class DriftCheck {
     return {
       ...needs,
       ...serverProblems?.length && { serverProblems },
+      ...this.#servers?.isPending && { isStale: true },
       digests: null,
       keyedDigests: this.#key && await this.#digests(shared, ignored),
       ignored,

@@ -10,6 +10,7 @@ import type { ConfigurationSource } from "../../config/sources.ts";
 import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { readLastStart } from "../../zookeeper_daemon/last_start.ts";
 import {
+  bootProblem,
   checkNextStart,
   findServerData,
   planNextStart,
@@ -29,6 +30,11 @@ export class ServerCheck {
 
   constructor(source: ConfigurationSource) {
     this.#source = source;
+  }
+
+  /** Whether a test has not ended yet, so that `run()` returns the result of an earlier one. */
+  get isPending(): boolean {
+    return this.#dueAt === Infinity;
   }
 
   /** Returns the last result if the test is slow, because the disk of a server may hang while the master's works. */
@@ -56,6 +62,9 @@ export class ServerCheck {
         await checkNextStart(
           await planNextStart({ ...this.#source, environment, peerId, choice: zookeeper.server }),
         );
+        const prefix = /^(.*)-jobmanager-\d+\.service$/.exec(own.MASTERD_UNIT ?? "")?.[1];
+        const problem = prefix && await bootProblem(`${prefix}-zookeeper-${peerId}.service`, own);
+        if (problem) problems.push(`server ${peerId}: ${problem}`);
       } catch (error) {
         problems.push(`server ${peerId}: ${(error as Error).message}`);
       }

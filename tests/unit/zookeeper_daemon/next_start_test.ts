@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { findJava } from "../../../src/zookeeper_daemon/apache_choice.ts";
 import { readLastStart, withLastStart } from "../../../src/zookeeper_daemon/last_start.ts";
 import {
+  bootProblem,
   checkNextStart,
   type LocalServer,
   type NextStart,
@@ -21,7 +22,7 @@ async function installation(files: Record<string, string> = {}): Promise<TestDir
   const home = await TestDirectory.create({
     "conf/zoo.cfg": ZOO_CFG,
     "bin/lib/zookeeper/SHA256SUMS": `${"0".repeat(64)}  zookeeper-9.9.9.jar\n`,
-    [JAR]: "",
+    [JAR]: "PK\x05\x06".padEnd(22, "\0"),
     ...files,
   });
   await home.write("jre/bin/java", "", { mode: 0o755 });
@@ -102,3 +103,21 @@ for (const file of [JAR, "jre/bin/java", "store.pem", "server.jaas", "server.key
     );
   });
 }
+
+Deno.test("checkNextStart() notices an empty or truncated jar", async () => {
+  for (const text of ["", "PK\x03\x04".padEnd(100, "\0")]) {
+    await using home = await installation({ [JAR]: text });
+    await assert.rejects(checkNextStart(await plan(home)), /zookeeper-9.9.9.jar is damaged/);
+  }
+});
+
+Deno.test("bootProblem() names a unit that is installed, but not enabled", async () => {
+  await using home = await TestDirectory.create({});
+  const unit = "masterd-test-zookeeper-1.service";
+  const problem = () => bootProblem(unit, { HOME: home.path() });
+  assert.equal(await problem(), undefined);
+  await home.write(`.config/systemd/user/${unit}`, "");
+  assert.match((await problem())!, /zookeeper-1.service is disabled/);
+  await home.write(`.config/systemd/user/default.target.wants/${unit}`, "");
+  assert.equal(await problem(), undefined);
+});

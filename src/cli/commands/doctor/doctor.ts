@@ -12,7 +12,7 @@ import { interruptible } from "../../interruption.ts";
 import { styleFor } from "../../../base/text/style.ts";
 import { configuredTarget } from "../switchover/switchover.ts";
 import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
-import { checkLocalServers } from "../../local_servers.ts";
+import { checkServers } from "../../doctor_servers.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(context: CommandContext): Promise<number> {
@@ -26,7 +26,7 @@ export async function doctor(context: CommandContext): Promise<number> {
         openClusterStorage(loaded.configuration, { session, logger: SILENT_LOGGER }),
       signal,
     });
-    const snapshot = { ...cluster, ...await checkLocalServers({ ...loaded, context, signal }) };
+    const snapshot = { ...cluster, ...await checkServers(cluster, { ...loaded, context, signal }) };
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
     const outputs = isWell(diagnosis) ? [] : await collectOutputs(snapshot, { ...loaded, signal });

@@ -6,7 +6,12 @@ import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
 import { UsageError } from "../../errors.ts";
 import { interruptible } from "../../interruption.ts";
-import { type LocalCall, localServerIds, runLocalStep } from "../../local_servers.ts";
+import {
+  inspectLocalServer,
+  type LocalCall,
+  localServerIds,
+  runLocalStep,
+} from "../../local_servers.ts";
 
 /** What operations call on the host of a server. `step` is the part that runs as the user of that server. */
 export function zookeeperStart(context: CommandContext): Promise<number> {
@@ -21,8 +26,12 @@ export function zookeeperStart(context: CommandContext): Promise<number> {
     }
     const call = { ...await loadFor(context), context, signal };
     if (act === "require-host") return await requireHostCopy(call);
+    if (act === "inspect" && peerId !== undefined) {
+      context.print(JSON.stringify(await inspectLocalServer(peerId, call)));
+      return EXIT_OK;
+    }
     if (peerId === undefined || act !== "check" && act !== "try" && act !== "select") {
-      throw new UsageError("write require-host, or (check|try|select) --peer-id N");
+      throw new UsageError("write require-host, or (inspect|check|try|select) --peer-id N");
     }
     const only = act === "check" ? undefined : originOf(context);
     context.print(JSON.stringify(await runLocalStep({ act, peerId, only }, call)));

@@ -4,6 +4,7 @@ import { loadConfiguration } from "../../../../src/config/read_configuration.ts"
 import { LiveConfiguration } from "../../../../src/reload/live_configuration.ts";
 import { clusterConf } from "../../../support/daemons/masterd_home.ts";
 import { TEST_TIMEOUT_MS } from "../../../support/test_timeout.ts";
+import { until } from "../../../support/until.ts";
 
 type Files = Record<string, string>;
 
@@ -143,4 +144,17 @@ Deno.test("report() of a master names a misspelled key of the workers", async ()
   assert.deepEqual((await master.report()).unapplied, [
     { name: "masterd.taskmanager.command", needs: "spelling" },
   ]);
+});
+
+Deno.test("report() says that it is stale until a slow test of the servers has ended", async () => {
+  await using master = await daemon("", { "zoo.cfg": "" });
+  const disk = Promise.withResolvers<void>();
+  const { stat } = Deno;
+  using stack = new DisposableStack();
+  stack.defer(() => Deno.stat = stat);
+  Deno.stat = (path) =>
+    `${path}`.endsWith("/zoo.cfg") ? disk.promise.then(() => stat(path)) : stat(path);
+  assert.equal((await master.report()).isStale, true);
+  disk.resolve();
+  await until(master.report, ({ isStale }) => !isStale);
 });

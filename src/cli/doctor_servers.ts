@@ -1,0 +1,81 @@
+/**
+ * What doctor finds out about the next start of ZooKeeper servers. It tests those of its own host. Masters test those
+ * of theirs, so it logs in only to the other hosts: witnesses, and all hosts of a Flink.
+ * @module
+ */
+import { localHostTest } from "../config/local_host.ts";
+import { loadZooCfg } from "../config/syntax/conf_file.ts";
+import { staleNotes } from "../diagnosis/collect/doctor_collector.ts";
+import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
+import { configuredServers, type ServerDaemon } from "../hosts/host.ts";
+import type { masterdCommand } from "../hosts/installation.ts";
+import { askHost } from "../hosts/servers/host_steps.ts";
+import { normalHost } from "../net/locality.ts";
+import { usedServerIds } from "../zookeeper_daemon/next_start.ts";
+import { findDirectories } from "./configuration_files.ts";
+import { operationFor } from "./host_operation.ts";
+import { checkLocalServers, type LocalCall } from "./local_servers.ts";
+
+type ServerFacts = Pick<
+  ClusterSnapshot,
+  "serverProblems" | "remoteServerProblems" | "localServerNotes"
+>;
+type Call = LocalCall & { commandOf?: typeof masterdCommand };
+
+const HOST_LIMIT_MS = 20_000;
+
+export async function checkServers(cluster: ClusterSnapshot, call: Call): Promise<ServerFacts> {
+  const remote = await untestedServers(cluster, call);
+  const [{ serverProblems, localServerNotes = [] }, ...answers] = await Promise.all([
+    checkLocalServers(call),
+    ...remote.map((server) => inspectRemoteServer(server, call)),
+  ]);
+  return {
+    serverProblems,
+    remoteServerProblems: answers.flatMap(({ problem }) => problem ?? []),
+    localServerNotes: [
+      ...localServerNotes,
+      ...answers.flatMap(({ note }) => note ?? []),
+      ...staleNotes(cluster),
+    ],
+  };
+}
+
+/** None while a server is down: that has a finding, which must not wait for SSH. */
+async function untestedServers(
+  { servers = [], masters }: ClusterSnapshot,
+  { context, configuration: { zookeeper } }: Call,
+): Promise<ServerDaemon[]> {
+  if (servers.length < 2 || servers.some(({ state }) => state.kind !== "serving")) return [];
+  const directories = findDirectories(context);
+  // The ensemble may belong to another installation, and other checks report an invalid file.
+  const zooCfg = await loadZooCfg(directories.confDir, directories).catch(() => undefined);
+  if (zooCfg?.servers.length !== servers.length) return [];
+  const isLocal = localHostTest();
+  const isUntested = (name: string) =>
+    !isLocal(name) && !masters.some(({ host }) => normalHost(host) === normalHost(name));
+  const ids = usedServerIds(zooCfg, { zookeeper, isLocal: isUntested });
+  if (ids.length === 0) return [];
+  const daemons = await configuredServers(directories).catch(() => []);
+  return daemons.filter(({ id, host }) => ids.includes(id) && !host.isLocal);
+}
+
+async function inspectRemoteServer(
+  server: ServerDaemon,
+  { context, configuration, commandOf, signal }: Call,
+): Promise<{ problem?: string; note?: string }> {
+  const { id, host: { name } } = server;
+  try {
+    const operation = operationFor(context, { configuration, signal });
+    const ssh = { ...operation.ssh, timeoutMs: HOST_LIMIT_MS };
+    const { problem } = await askHost(server, ["inspect"], { ...operation, ssh, commandOf });
+    return { problem: problem && `server ${id}: ${problem} (on ${name})` };
+  } catch (error) {
+    signal.throwIfAborted();
+    const reason = (error as Error).message.replace(/\.$/, "");
+    return {
+      note:
+        `to test the next start of ZooKeeper server ${id}, run masterd doctor on ${name} (${reason})`,
+    };
+  }
+}
