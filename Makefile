@@ -5,7 +5,7 @@ endif
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -71,6 +71,9 @@ test-vm: build ## Tests watchdogs, bonds, NFS, DRBD and containers in virtual ma
 
 notices: ## Generates third_party after a change of Deno or a dependency; needs cargo and Maven
 	@tools/deno.sh run --allow-all tools/build/notices.ts $$(tools/runtime.sh --version) 2.6.10
+
+prom-client: ## Generates types/prom_client.js after a change of tools/build/prom_client/deno.json
+	@tools/build/prom_client/bundle.sh
 
 newest: ## Checks types and runs the unit tests with the newest Deno
 	@tools/test/newest.sh

@@ -1,4 +1,4 @@
-import library from "npm:node-zookeeper-client@1.1.3";
+import library from "node-zookeeper-client";
 import type { BenchClient } from "../workloads.ts";
 
 /** The npm package node-zookeeper-client, in this process. */

@@ -6,7 +6,8 @@ import { formatNotices } from "../../../tools/build/notices/format.ts";
 import { npmComponents } from "../../../tools/build/notices/sources.ts";
 import { pinnedJars } from "../../../tools/build/notices/jars.ts";
 
-const RUNTIME_SH = await Deno.readTextFile(new URL("../../../tools/runtime.sh", import.meta.url));
+const read = (path: string) => Deno.readTextFile(new URL(`../../../${path}`, import.meta.url));
+const RUNTIME_SH = await read("tools/runtime.sh");
 const SUPPORTED = /SUPPORTED=(\S+)/.exec(RUNTIME_SH)![1]!;
 
 Deno.test("package.json has the version of masterd and the supported Deno", () => {
@@ -40,17 +41,25 @@ Deno.test("formatNotices() prints equal terms once, and all copyright lines", ()
   assert.ok(text.endsWith("======== [1]\n\nSame terms.\n\n======== [2]\n\nOther terms.\n"));
 });
 
-Deno.test("deno.lock omits bintrees, on which a plain deno compile overflows its stack", async () => {
-  const lock = await Deno.readTextFile(new URL("../../../deno.lock", import.meta.url));
-  assert.ok(
-    !lock.includes("bintrees"),
-    "Remove tdigest and bintrees again: see docs/development.md",
-  );
+Deno.test("deno.lock has no bintrees, on which a plain deno compile overflows its stack", async () => {
+  const lock = await read("deno.lock");
+  assert.ok(!lock.includes("bintrees"), "See tools/build/prom_client/bundle.sh");
+});
+
+Deno.test("deno.json names the version of each package that a module imports", async () => {
+  const { specifiers } = JSON.parse(await read("deno.lock"));
+  const { imports } = JSON.parse(await read("deno.json"));
+  const named = Object.values<string>(imports).filter((target) => target.startsWith("npm:"));
+  assert.deepEqual(Object.keys(specifiers).sort(), named.sort());
+});
+
+Deno.test("the bundle of prom-client has the version of its deno.json (make prom-client)", async () => {
+  const { imports } = JSON.parse(await read("tools/build/prom_client/deno.json"));
+  const version = imports["prom-client"].split("@")[1];
+  assert.ok((await read("types/prom_client.js")).includes(`from prom-client ${version}:`));
 });
 
 Deno.test("each jar of pom.xml has a pinned checksum", async () => {
-  const sums = await Deno.readTextFile(
-    new URL("../../../third_party/zookeeper/SHA256SUMS", import.meta.url),
-  );
+  const sums = await read("third_party/zookeeper/SHA256SUMS");
   assert.deepEqual(sums.match(/\S+\.jar/g), pinnedJars().map(({ file }) => file).sort());
 });

@@ -48,12 +48,25 @@ interface ModuleGraph {
   >;
 }
 
-/** The npm packages that main.ts imports, and their dependencies. */
+/** The npm packages that main.ts imports, their dependencies, and prom-client, whose bundle contains no other package. */
 export function npmComponents(): LicensedComponent[] {
-  const root = join(import.meta.dirname!, "../../..");
-  const graph: ModuleGraph = JSON.parse(run([Deno.execPath(), "info", "--json", "main.ts"], root));
+  return [
+    ...packagesOf("main.ts", { withDependencies: true }),
+    ...packagesOf("tools/build/prom_client/entry.js", { withDependencies: false }),
+  ];
+}
+
+function packagesOf(
+  entry: string,
+  { withDependencies }: { withDependencies: boolean },
+): LicensedComponent[] {
+  const path = join(import.meta.dirname!, "../../..", entry);
+  const info = run([Deno.execPath(), "info", "--json", path], dirname(path));
+  const graph: ModuleGraph = JSON.parse(info);
   const ids = new Set(graph.modules.flatMap(({ npmPackage }) => npmPackage ?? []));
-  for (const id of ids) graph.npmPackages[id]!.dependencies.forEach((other) => ids.add(other));
+  for (const id of withDependencies ? ids : []) {
+    graph.npmPackages[id]!.dependencies.forEach((other) => ids.add(other));
+  }
   return [...ids].map((id) => {
     const { name, version, localPath } = graph.npmPackages[id]!;
     const { license, author } = JSON.parse(read(localPath, "package.json"));
