@@ -5,7 +5,7 @@ endif
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-all test-operations check interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations check coverage interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -27,6 +27,9 @@ test-operations: ## The part of `make test-all` for the command line, web page, 
 
 check: ## The quick tests, with format, lint and types; installs no packages
 	@tools/test/suite.sh --fast
+
+coverage: ## Reports which lines of src the unit tests and simulations run, also in .cache/coverage/html
+	@tools/test/suite.sh --coverage
 
 interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server and the embedded one
 	@tools/test/interop.sh

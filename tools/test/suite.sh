@@ -5,6 +5,7 @@
 #   --operations    the command line, the web page, scripts, deployments and recipes
 #   --fast          format, lint, types, and the tests of ZooKeeper and the election that need no other tools
 #   --unit          the unit tests; --newest adds the types, for the newest Deno
+#   --coverage      the unit tests and simulations, with a report of the lines of src that they run
 # With MASTERD_TEST_FULL=1, tests run all their rounds and variants.
 set -euo pipefail
 
@@ -86,15 +87,25 @@ deno_tests() { # NAME ARGUMENT...
 }
 
 # Deno loads all modules again for each test file, which takes longer than most unit tests. So they run in groups.
-unit_stage() {
+unit_stage() { # [OPTION...]
   local groups file count=0
   groups="$(mktemp -d)"
   while read -r file; do
     count=$((count + 1))
     echo "import \"${PWD}/${file}\";" >>"${groups}/$((count % 12)).js"
   done < <(find tests/unit tests/packages -name '*_test.ts' | sort)
-  deno_tests "unit tests" --config deno.json "${groups}"/*.js
+  deno_tests "unit tests" --config deno.json "$@" "${groups}"/*.js
   rm -r "${groups}"
+}
+
+coverage_stages() {
+  local directory=.cache/coverage
+  local options=(--coverage="${directory}" --coverage-raw-data-only) report=(coverage --include=/src/)
+  rm -rf "${directory}"
+  unit_stage "${options[@]}"
+  deno_tests "simulations" "${options[@]}" "${simulations[@]}"
+  stage "coverage" "${deno}" "${report[@]}" "${directory}"
+  stage "coverage of each line" "${deno}" "${report[@]}" --html "${directory}"
 }
 
 type_stage() {
@@ -237,13 +248,14 @@ main() {
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
     --unit) deno_stage && unit_stage && summary ;;
+    --coverage) deno_stage && coverage_stages && summary ;;
     --newest) deno_stage && type_stage && unit_stage && summary ;;
     --fast)
       deno_stage && source_stages && unit_stage &&
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && first_tier_stages && second_tier_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--operations|--fast|--unit|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--operations|--fast|--unit|--coverage|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 
