@@ -21,6 +21,7 @@ failed_seed_stages() {
 busy_stages() {
   local busy="${tools}/test/busy.sh"
   stage "peak load under the units" tests/packages/cluster.sh peak_load
+  stage "freezes and load with a virtual IP address" tests/packages/cluster.sh stalls
   stage "short sessions beside busy loops" "${busy}" "${faults}" brief partition state --timeouts 2
   stage "loss of ZooKeeper beside busy loops" "${busy}" "${faults}" hosts standby+zk quorum
 }
