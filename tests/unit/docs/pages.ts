@@ -8,7 +8,7 @@ async function namesIn(directory: string): Promise<string[]> {
 /** The text of all documentation pages, by their paths in the project. */
 export async function readPages(): Promise<Map<string, string>> {
   const paths = [
-    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "SECURITY.md"],
+    ...["README.md", "ARCHITECTURE.md", "CHANGELOG.md", "CONTRIBUTING.md", "SECURITY.md"],
     ...await namesIn("docs"),
     ...await namesIn("docs/internals"),
     ...await namesIn("docs/reference"),
