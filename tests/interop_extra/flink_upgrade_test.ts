@@ -147,3 +147,24 @@ Deno.test("an application on three hosts keeps its state", async (test) => {
     assert.match(text, /previous job runs again.*ArrayIndexOutOfBounds/);
   });
 });
+
+Deno.test("an upgrade does not inherit the permission to drop state", async () => {
+  await using cluster = await FlinkCluster.prepare({ hosts: 1 });
+  await installEndingJob(cluster);
+  await cluster.configure(QUICK_JVMS);
+  const renamed = await buildEndingJob(
+    cluster,
+    "renamed",
+    (source) => source.replace("50_000)", '50_000).uid("renamed")'),
+  );
+  const args = `--job-classname EndingJob --allowNonRestoredState ${cluster.shared}/runs`;
+  await cluster.masterd(`start-cluster --wait=300 --application -- ${args}`);
+  await cluster.resumesAfter(async () =>
+    assert.match(
+      await cluster.masterd(`job upgrade --jar ${renamed}`, { code: 1 }),
+      /previous job runs again.*Cannot map/,
+    )
+  );
+  await cluster.masterd(`job upgrade --jar ${renamed} -- ${args}`);
+  assert.match(await Deno.readTextFile(`${cluster.shared}/runs`), /\n\d+ 0\n$/);
+});
