@@ -35,6 +35,7 @@ import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "
 import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "text" };
 import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
 import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
+import DOCS_DRBD_MD from "../../docs/drbd.md" with { type: "text" };
 import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
@@ -51,6 +52,7 @@ import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
 import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" with { type: "text" };
 import DOCS_INTERNALS_DEVELOPMENT_MD from "../../docs/internals/development.md" with { type: "text" };
+import DOCS_INTERNALS_DRBD_MD from "../../docs/internals/drbd.md" with { type: "text" };
 import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
 import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
 import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
@@ -184,6 +186,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/client-access.md": DOCS_CLIENT_ACCESS_MD,
   "docs/configuration.md": DOCS_CONFIGURATION_MD,
   "docs/disks.md": DOCS_DISKS_MD,
+  "docs/drbd.md": DOCS_DRBD_MD,
   "docs/failover.md": DOCS_FAILOVER_MD,
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
   "docs/files.md": DOCS_FILES_MD,
@@ -200,6 +203,7 @@ export const BUNDLED_FILES: BundledFiles = {
   "docs/installation.md": DOCS_INSTALLATION_MD,
   "docs/internals/deployment.md": DOCS_INTERNALS_DEPLOYMENT_MD,
   "docs/internals/development.md": DOCS_INTERNALS_DEVELOPMENT_MD,
+  "docs/internals/drbd.md": DOCS_INTERNALS_DRBD_MD,
   "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
   "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
   "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
