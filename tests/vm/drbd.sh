@@ -13,16 +13,16 @@ source tests/vm/drbd_checks.sh
 # shellcheck source=tests/vm/drbd_cases.sh
 source tests/vm/drbd_cases.sh
 # Most cases wait for the end of a session, so it is shorter than that of pair.sh.
-readonly SERVER_TICK_S=3
-readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time 60s \
-  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s -D masterd.jobmanager.watchdog-timeout=14s"
+readonly SERVER_TICK_S=5
+readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time 100s \
+  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s -D masterd.jobmanager.watchdog-timeout=25s"
 
 # The first block of commands with the text, adapted to the guests and their slowness.
 page() { # TEXT
   TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
     sed -e '/^apt-get/d; s|/dev/sdx|/dev/vdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
-      -e "s/--witness host3 --secure/${OUTSIDE}/" \
-      -e 's/protocol C;/& ping-timeout 50; socket-check-timeout 5;/' \
+      -e "s/--witness host3 --secure/${OUTSIDE}/; s/after-stop-timeout=10s/after-stop-timeout=20s/" \
+      -e 's/protocol C;/& ping-timeout 100; socket-check-timeout 5;/' \
       -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/'
 }
 

@@ -48,9 +48,9 @@ prepare_guest() { # N
   on "$1" bash -e <<END
 cd /etc/systemd/system
 printf '%s\n' [Unit] DefaultDependencies=no After=systemd-modules-load.service Before=drbd@r0.service [Service] \
-  'ExecStartPre=busybox ifconfig eth1 10.79.0.$1/24 up' 'ExecStart=drbdsetup events2 all' \
-  StandardOutput=file:/dev/ttyS1 >replica.service
-ln -s ../replica.service multi-user.target.wants
+  'ExecStartPre=ip address add 10.79.0.$1/24 dev eth1' 'ExecStartPre=ip link set eth1 up' \
+  'ExecStart=drbdsetup events2 all' StandardOutput=file:/dev/ttyS1 >replica.service
+ln -sf ../replica.service multi-user.target.wants
 systemctl start replica
 END
 }
