@@ -176,7 +176,7 @@ case_forced_promotion() {
   expect_takeover
   give_up_lost_writes 'forced promotion'
   not grep -qFf "${work}/lost" "${work}/replicated"
-  [[ "$(masterd events)" == *'stale replica accepted'* ]]
+  [[ "$(masterd events)" == *'promotion of the replica forced'* ]]
 
   connect "${leader}"
   repair_link
