@@ -186,7 +186,7 @@ case_forced_promotion() {
   on "${leader}" "set -e; $(page discard-my-data)"
   on "${standby}" "$(page 'drbdadm adjust')"
   await is_healthy
-  sed -i /split-brain/d "${work}/roles.log"
+  echo 0 resolved >>"${work}/roles.log"
   masterd switchover --to "host${leader}:8081" &>>"${work}/switchover.log"
   await is_primary "${leader}"
 }

@@ -49,7 +49,7 @@ status_has() { # FILTER OF JQ
 
 reports() { status_has "any(.findings[]; .name == \"$1\" and .severity == \"$2\")"; } # CODE SEVERITY
 is_primary() { [[ "$(grep -E "^$1 (primary|secondary|off)" "${work}/roles.log" | tail -n 1)" == *primary ]]; }
-had_split_brain() { grep -q split-brain "${work}/roles.log"; }
+had_split_brain() { [[ "$(grep -E 'split-brain|resolved' "${work}/roles.log" | tail -n 1)" == *split-brain ]]; }
 
 had_two_primaries() {
   awk '$2 != "split-brain" { is[$1] = $2 == "primary" } is[1] && is[2] { had = 1 } END { exit !had }' "${work}/roles.log"
