@@ -59,6 +59,7 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     // No token replaces the signature, or the file on the host.
     "POST /api/v1/failsafe": [],
     "POST /api/v1/takeover": [],
+    "POST /api/v1/promote-replica": [],
     "POST /rpc/v1/workers": setup.workers,
     "PUT /rpc/v1/workers/:id/heartbeat": setup.workers,
     "DELETE /rpc/v1/workers/:id": setup.workers,
