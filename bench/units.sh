@@ -79,8 +79,8 @@ processor_us() { # HOST
 }
 
 private_kb() { # HOST
-  find "${cgroups}/$1" -regex '.*/masterd.*-\(jobmanager\|release\)-.*/cgroup.procs' -exec cat {} + |
-    xargs -I{} grep -s ^Pss_Anon /proc/{}/smaps_rollup | awk '{ sum += $2 } END { print sum }' || true
+  find "${cgroups}/$1" -regex '.*/masterd.*-\(jobmanager\|release\)-.*/cgroup.procs' -exec sed 's,.*,/proc/&/smaps_rollup,' {} + |
+    tr '\n' '\0' | xargs -0r grep -hs ^Pss_Anon | awk '{ sum += $2 } END { print sum }' || true
 }
 
 measure_idle() {
