@@ -77,7 +77,7 @@ export const PROTECTION_RULES: readonly Rule[] = [
     when: (snapshot) => some(reasons(snapshot, "untracked")),
     sentence: (masters) => `The command could survive a crash on ${listed(masters)}`,
     advice: () =>
-      "Run masters with daemon units (masterd install-units), which give them a cgroup, " +
+      "Run masters with daemon units, which give them a cgroup, " +
       "and use masterd.jobmanager.user instead of sudo or su",
   }),
 ];
