@@ -734,7 +734,9 @@ components:
               detail: { type: string, description: Continues a sentence that begins with the unit }
         heldDisks:
           type: array
-          description: The file systems of listed mounts that the kernel of this host has
+          description: >-
+            The file systems of listed mounts that the kernel of this host has. One that has held
+            back stop actions stays in the list until those were tried
           items: { $ref: "#/components/schemas/HeldDisk" }
         awaitedDisks:
           type: array

@@ -137,7 +137,7 @@ export class BoundMaster {
   /** The cleanup after a crash can hold up the start, just when the next leader must learn of a disk that is still here. */
   get #startingFacts(): Running["facts"] {
     const { units } = this.options.configuration.jobmanager.command ?? {};
-    const unitReport = units && { heldDisks: new HostUnits(units).heldDisks };
+    const unitReport = units && { heldDisks: new HostUnits(units).unreleasedDisks };
     return { connection: { kind: "connecting" }, state: null, unitReport };
   }
 

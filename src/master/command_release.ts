@@ -2,7 +2,7 @@
 
 import { AnySignal } from "../base/async/any_signal.ts";
 import { backoff } from "../base/async/backoff.ts";
-import { delay, sleep, untilTickMs } from "../base/async/delay.ts";
+import { delay, poll, sleep, untilTickMs } from "../base/async/delay.ts";
 import type { Logger } from "../base/log/logger.ts";
 import { ElectedError } from "../election/failsafe/forced_leadership.ts";
 import { GiveUpError } from "../election/fitness.ts";
@@ -15,6 +15,7 @@ import {
   isReleaseUnderWay,
   unreleasedOf,
 } from "../supervisor/holdings.ts";
+import type { Program } from "../supervisor/program.ts";
 import type { Supervisor } from "../supervisor/supervisor.ts";
 
 const KILL_INTERVAL_MS = 1000;
@@ -25,12 +26,14 @@ export class CommandRelease {
   readonly #supervisor: Supervisor;
   readonly #logger: Logger;
   readonly #system: GuardSystem;
+  readonly #program: Program;
 
   constructor(
     supervisor: Supervisor,
-    { logger, system = HOST }: { logger: Logger; system?: GuardSystem },
+    { program, logger, system = HOST }: { program: Program; logger: Logger; system?: GuardSystem },
   ) {
     this.#supervisor = supervisor;
+    this.#program = program;
     this.#logger = logger;
     this.#system = system;
   }
@@ -45,7 +48,13 @@ export class CommandRelease {
     const supervisor = this.#supervisor;
     const pauses = backoff(CLEANUP_PAUSES);
     while (await supervisor.cleanUp() !== undefined) {
-      await delay(pauses.next().value, { signal });
+      // Also if a cleanup is awaited, so that one which fails immediately does not loop.
+      await delay(RELEASE_INTERVAL_MS, { signal });
+      await poll(() => Promise.resolve(this.#program.isCleanupAwaited?.() ?? false), Boolean, {
+        timeoutMs: pauses.next().value - RELEASE_INTERVAL_MS,
+        intervalMs: RELEASE_INTERVAL_MS,
+        signal,
+      });
       // The term that was to get the resources has not started a command.
       if (supervisor.holdings.term.kind === "between") supervisor.note({ kind: "term-ended" });
     }

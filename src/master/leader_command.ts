@@ -109,9 +109,9 @@ export class LeaderCommand implements AsyncDisposable {
     this.health = new CommandHealth(options.logger);
     this.#sessions = new CommandSessions(options);
     this.#supervisor = this.#openSupervisor();
-    this.release = new CommandRelease(this.#supervisor, options);
     this.diskHolders = options.peers && new DiskHolders(options.peers, options.logger);
     this.program = this.#openProgram();
+    this.release = new CommandRelease(this.#supervisor, { ...options, program: this.program });
     this.reconfigure(options.command);
   }
 

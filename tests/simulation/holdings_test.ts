@@ -115,6 +115,26 @@ test("units", "a new leader waits for a master that has the disk", async (a, b, 
   await expectService(b, 1000);
 });
 
+test("units", "a new leader waits for the stop actions below the disk", async (a, b, world) => {
+  const machine = machineOf(a);
+  OBSTACLES.namespace(machine);
+  machine.unit("vg").file.stopMs = 500;
+  ENDINGS.daemonCrash(a);
+  await world.run(LONG_MS);
+  machine.fileSystem().user = undefined;
+  assert.ok(await world.run(2000, () => machineOf(b).events.length > 0));
+  assert.equal(machine.active, "", "the volume group is active on two hosts");
+});
+
+test("units", "a failing stop action below a free disk delays no takeover", async (a, b, world) => {
+  OBSTACLES.namespace(machineOf(a));
+  OBSTACLES.failingStop(machineOf(a));
+  ENDINGS.daemonCrash(a);
+  await world.run(LONG_MS);
+  machineOf(a).fileSystem().user = undefined;
+  await expectService(b, 1000);
+});
+
 test("units", "a silent master delays no takeover", async (a, b) => {
   OBSTACLES.namespace(machineOf(a));
   ENDINGS.partition(a, 15_000);

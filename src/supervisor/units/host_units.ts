@@ -45,6 +45,21 @@ export class HostUnits implements Survey {
     });
   }
 
+  /** The disks that are free, but have held back stop actions which no cleanup has tried since. */
+  get freedDisks(): HeldDisk[] {
+    return this.members.flatMap(({ name: unit, disk: device }) =>
+      device && this.gates.has(unit, "blocking") && !this.system.findDisk(device)
+        ? [{ unit, device }]
+        : []
+    );
+  }
+
+  /** What the next leader must wait for while a cleanup is due. It would start the units below a freed disk first. */
+  get unreleasedDisks(): HeldDisk[] {
+    // The kernel can let go between the two reads, but does not take a disk again.
+    return [...this.heldDisks, ...this.freedDisks];
+  }
+
   member(name: string): Member {
     return this.members.find((member) => member.name === name)!;
   }

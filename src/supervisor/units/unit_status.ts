@@ -31,7 +31,7 @@ export interface UnitProblem {
   detail: string;
 }
 
-/** The file system of a listed mount, which the kernel of a host has at this moment. */
+/** The file system of a listed mount, which the kernel of a host has, or below which its stop actions are about to run. */
 export interface HeldDisk {
   unit: string;
   device: string;
