@@ -177,6 +177,12 @@ function deploy(cluster: Cluster, host: number): Promise<boolean> {
   });
 }
 
+/** The host has the wanted files, even if it has missed an earlier deployment. */
+async function deployEdit(cluster: Cluster, host: number): Promise<void> {
+  if (await deploy(cluster, host)) return;
+  await cluster.insist("./masterd deploy-cluster --force", { host });
+}
+
 async function change(cluster: Cluster, host: number): Promise<void> {
   const version = await edit(cluster, host, { changesCommand: false });
   const isDeployed = await deploy(cluster, host) && hostsUp(cluster).length === 3;
@@ -200,9 +206,7 @@ async function rollOut(cluster: Cluster, host: number): Promise<void> {
   const version = await edit(cluster, host, { changesCommand: true });
   // Only here, because a master cannot start a new unit before a deployment has protected it.
   if (cluster.setup.hasUnits) await configureUnits(cluster, { host, version, release: "current" });
-  if (!await deploy(cluster, host)) {
-    await cluster.insist("./masterd deploy-cluster --force", { host });
-  }
+  await deployEdit(cluster, host);
   await cluster.awaitHealth();
   await cluster.insist("./masterd rolling-restart", {
     host,
@@ -240,7 +244,7 @@ async function endDowngrade(cluster: Cluster): Promise<void> {
 
 async function deployUnitsFor(cluster: Cluster, release: Release): Promise<void> {
   await configureUnits(cluster, { host: 1, version: versionOnDisk(cluster, 1), release });
-  await cluster.insist("./masterd deploy-cluster", { host: 1 });
+  await deployEdit(cluster, 1);
 }
 
 async function upgrade(cluster: Cluster, release: Release): Promise<void> {
