@@ -1,6 +1,9 @@
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { findMaintenance } from "../../election/maintenance.ts";
+import { isCutOff } from "./unreachable_masters.ts";
 import { movingCommand } from "./remedies.ts";
 import { runsUnits } from "./command.ts";
 
@@ -12,7 +15,8 @@ export const PROTECTION_RULES: readonly Rule[] = [
     includesMaintenance: true,
     isLong: true,
     when: (snapshot) => {
-      const [active, blocked] = [some(reasons(snapshot, "unfinished")), blockedMove(snapshot)];
+      const active = some([...reasons(snapshot, "unfinished"), ...silentFailures(snapshot)]);
+      const blocked = blockedMove(snapshot);
       return active || blocked ? { active, blocked } : undefined;
     },
     sentence: ({ active, blocked }, snapshot) =>
@@ -111,6 +115,16 @@ function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untr
   return answering(snapshot).flatMap(({ name, status: { command } }) =>
     typeof command?.[field] === "string" ? [`${name} (${command[field]})`] : []
   );
+}
+
+/** Maintenance excuses the silence of a master, which must not end the report of its failed cleanup while it runs. */
+function silentFailures(
+  { masters, election: { maintenance, history } }: ClusterSnapshot,
+): string[] {
+  return masters.filter((master) =>
+    isCutOff(master) && findMaintenance(maintenance, master.name) &&
+    history?.find((entry) => formatHostPort(entry) === master.name)?.afterStop === "failed"
+  ).map(({ name }) => `${name} (it does not answer, and its last recorded cleanup has failed)`);
 }
 
 function strayUnits(

@@ -14,6 +14,7 @@ import {
   silent,
   withStandby,
 } from "../../../support/examples/snapshots.ts";
+import { led } from "../../../support/examples/past_leaderships.ts";
 import { BLIND, SITUATIONS } from "./situations.ts";
 
 /** Returns the names of all findings, and the message and advice of the first one. */
@@ -144,4 +145,23 @@ Deno.test("diagnose() reports a possible second copy on a host in maintenance", 
   assert.equal(found({ ...unfinished, ...inMaintenance }).names[0], "command-not-stopped");
   const stray = withStandby({ units: [{ name: "srv.mount", state: "stray" }] });
   assert.equal(found({ ...stray, ...inMaintenance }).names[0], "unit-on-standby");
+});
+
+Deno.test("diagnose() does not forget the failed cleanup of a running master that is silent", () => {
+  const severityAfter = (afterStop: "failed" | "succeeded", { isRegistered = true } = {}) =>
+    found({
+      election: election({
+        queue: [candidate("a:8081", { isPublished: true })],
+        maintenance: [{ name: "b", ...PAUSE }],
+        history: [
+          led("9"),
+          led("8", { host: "b", afterStop }),
+          led("7", { host: "b", afterStop: "failed" }),
+        ],
+      }),
+      masters: [LEADER, master("b:8081", silent("no answer in time"), { isRegistered })],
+    }).severity;
+  assert.equal(severityAfter("failed"), "critical");
+  assert.notEqual(severityAfter("succeeded"), "critical");
+  assert.notEqual(severityAfter("failed", { isRegistered: false }), "critical");
 });
