@@ -5,6 +5,7 @@ import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
 import { Records } from "../../../src/supervisor/drbd/record.ts";
 import { HostResource } from "../../../src/supervisor/drbd/resource.ts";
 import { runReplica } from "../../../src/supervisor/drbd/steps.ts";
+import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
@@ -72,4 +73,17 @@ Deno.test("the handler succeeds after the leader has recorded itself, and fails 
   assert.equal(await callHandler(), 1);
   await until(() => resource.state().role, (role) => role === "Secondary");
   assert.deepEqual(await directory.names("r0"), ["fence-peer", "in-sync", "minor"]);
+});
+
+Deno.test("a master without the key observes no replica", async () => {
+  await using cluster = await LocalCluster.create({
+    conf: "masterd.jobmanager.command: sleep 1000\n",
+  });
+  await cluster.leader();
+  // Each master that runs the steps of a replica reports it, even if DRBD is missing.
+  assert.equal((await cluster.status(cluster.ports[0])).drbd, undefined);
+  assert.doesNotMatch(
+    await (await cluster.fetch(cluster.ports[0], "/metrics")).text(),
+    /^masterd_drbd/m,
+  );
 });
