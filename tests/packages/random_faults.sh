@@ -23,6 +23,7 @@ finish() {
   keep_logs "${results}"
   remove_disks
   remove_hosts
+  ((${#cpu_groups[@]} == 0)) || rmdir "${cpu_groups[@]}"
   echo "SEED=${SEED}: the record and the logs of the hosts are in ${results}"
 }
 

@@ -6,6 +6,8 @@
 
 # shellcheck source=tests/packages/evicted_pages.sh
 source tests/packages/evicted_pages.sh
+# shellcheck source=tests/support/cpu_groups.sh
+source tests/support/cpu_groups.sh
 disks=() loop_devices=()
 
 create_networks() {
@@ -14,6 +16,16 @@ create_networks() {
   ip address add 10.78.0.254/24 dev clients
   install -d -m 777 "${hosts_dir}/observed"
   install -m 666 /dev/null "${hosts_dir}/observed/starts"
+}
+
+# Otherwise the daemons of one machine, with their high priority, stall the program of another, and the observers.
+separate_processor_time() {
+  if findmnt -t cgroup -O cpu >/dev/null; then
+    cpu_groups[$1]="${cpu_groups[$1]:-$(create_cpu_group "masterd-faults-$$-$1")}"
+  else
+    mkdir -p "${cgroups}"
+    echo +cpu >"${cgroups}/cgroup.subtree_control" || echo "The machines have no shares of the processor" >&2
+  fi
 }
 
 attach_shared_disk() {
@@ -42,6 +54,7 @@ attach_disks() {
 create_machine() { # MACHINE USER
   local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root"
   create_host "$1"
+  separate_processor_time "$1"
   allow_eviction "$1"
   mkdir -p "${base}/disk/state" "${root}"/{observed,opt/masterd,srv/app,volume/data,var/lib/systemd/linger}
   cp -r tests/packages/random_faults/host "${root}/opt/app"
@@ -57,6 +70,7 @@ create_machine() { # MACHINE USER
 clone_machine() { # ORIGINAL COPY
   local base="${hosts_dir}/$2"
   mkdir -p "${base}"/{work,root}
+  separate_processor_time "$2"
   # Files disappear while the original runs.
   cp -a "${hosts_dir}/$1"/{upper,disk} "${base}" 2>/dev/null || true
   find "${base}/upper" -name 'masterd*zookeeper*.service' -delete
