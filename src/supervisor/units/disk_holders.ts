@@ -56,8 +56,11 @@ export class DiskHolders {
     const asking = units().length > 0 ? this.#askAll(signal) : undefined;
     await survey().finally(() => asking);
     if (units().length === 0) return;
-    await (asking ?? this.#askAll(signal));
+    const silent = await (asking ?? this.#askAll(signal));
     signal.throwIfAborted();
+    for (const master of silent.filter((master) => !this.#answers.has(master))) {
+      this.#logger.warn("not waiting for a silent master, which may have the disk", { master });
+    }
     this.#wait = { units };
     try {
       if (this.awaited.length === 0) return;
@@ -77,7 +80,9 @@ export class DiskHolders {
     await survey();
   }
 
-  async #askAll(signal: AbortSignal): Promise<void> {
+  /** Returns the masters that have not answered. */
+  async #askAll(signal: AbortSignal): Promise<string[]> {
+    const silent: string[] = [];
     const isRecent = (master: string): boolean =>
       monotonicNow() - (this.#answers.get(master)?.at ?? -Infinity) < MEMORY_MS;
     await Promise.all(
@@ -87,8 +92,10 @@ export class DiskHolders {
         );
         if (disks?.length) this.#answers.set(master, { disks, at: monotonicNow() });
         else if (disks) this.#answers.delete(master);
+        else silent.push(master);
       }),
     );
     for (const master of this.#answers.keys()) if (!isRecent(master)) this.#answers.delete(master);
+    return silent;
   }
 }

@@ -225,6 +225,13 @@ test("only an operator starts the units while another master has the disk", SHOP
   assert.deepEqual([host.isReady, host.report.awaitedDisks], [true, undefined]);
 });
 
+test("a leader logs the silent master for which it does not wait", SHOP, async (host) => {
+  const ask = () => Promise.reject(new Error("no answer"));
+  await host.open({}, { peers: { others: () => ["b"], ask } });
+  await host.lead();
+  assert.match(host.world.trace.join("\n"), /not waiting for a silent master.* master=b/);
+});
+
 test("no unit starts on a disk that was mounted before the term", SHOP, async (host) => {
   host.fileSystem().paths.add("/mnt");
   await host.elect();
