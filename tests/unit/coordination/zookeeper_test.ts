@@ -4,6 +4,7 @@ import { ErrorCode } from "../../../src/zookeeper/wire/constants.ts";
 import { connectResponseFrame, replyFrame } from "../../support/wire/frames.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
 import { recordedLog } from "../../support/recorded_log.ts";
+import { until } from "../../support/until.ts";
 
 /**
  * A ZooKeeper server that opens one session, reports it as expired at the reconnect, and then
@@ -39,9 +40,11 @@ Deno.test("openZooKeeperServices() reports each session, and why the next one ca
   await expired;
   await log.line(/session ended, opening a new one/);
   await log.line(/ZooKeeper cannot be reached/);
-  const { value } = services.connection;
-  assert.equal(value.kind, "connecting");
-  assert.match(value.kind === "connecting" ? value.lastError! : "", /refused/);
+  // An attempt that was already waiting when the listener closed is reset instead.
+  await until(
+    () => services.connection.value,
+    (value) => value.kind === "connecting" && /refused/.test(value.lastError ?? ""),
+  );
   // Each session is reported once, and before anything else.
   assert.deepEqual(received, ["1 16 connecting"]);
 });
