@@ -18,6 +18,9 @@ export interface CommandEnd {
 
 /** Logged with `wasKilled`. The stop scripts look for it, because the daemon has exited when they learn of the end. */
 export const KILLED_MESSAGE = "the command did not stop in time and was killed";
+/** The stop scripts look for this, too. */
+export const CLEANUP_DUE_MESSAGE =
+  "the after-stop hook has not succeeded; the next start repeats it";
 
 /** A command that did not start. */
 export interface StartFailure {

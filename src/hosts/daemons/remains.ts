@@ -1,12 +1,13 @@
 import { rm } from "node:fs/promises";
 import { abandonAfter } from "../../base/async/abortable.ts";
-import { EXIT_OK, EXIT_PROCESSES_LEFT } from "../../base/exit_codes.ts";
+import { EXIT_OK, EXIT_PROCESSES_LEFT, EXIT_STILL_HELD } from "../../base/exit_codes.ts";
 import { OperationError } from "../errors.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
 import { ignoreMissing } from "../../os/files.ts";
 import { readReloadFile, reloadFile } from "../../reload/reload_file.ts";
+import { CLEANUP_DUE_MESSAGE } from "../../supervisor/command_state.ts";
 
 export const KILL_TIMEOUT_MS = 5000;
 
@@ -20,12 +21,22 @@ export function cleanupError(log: string, { kind, host }: DaemonSettings): Opera
 }
 
 /**
+ * Judges by the exit code of `masterd release`. If that has not exited, or a guard that was exiting still had the lock,
+ * it has repeated nothing, so what the daemon has logged during its stop still holds.
+ */
+export function hasCleanupFailed(code: number | undefined, stopLog: string): boolean {
+  const isUnknown = code === undefined || code === EXIT_STILL_HELD;
+  return isUnknown ? stopLog.includes(CLEANUP_DUE_MESSAGE) : code === EXIT_PROCESSES_LEFT;
+}
+
+/**
  * Removes what remains of a daemon that is not running: its watch, its session and its files. Returns false if the
  * cleanup of its command has failed.
  */
 export async function cleanUpAfter(
   instance: Instance,
   settings: DaemonSettings,
+  stopLog = "",
 ): Promise<boolean> {
   const { watch } = instance;
   if (watch && !await awaitExit(watch, settings.timeouts.releaseMs)) {
@@ -35,7 +46,7 @@ export async function cleanUpAfter(
   // The watch may have been killed together with its daemon.
   const code = await releaseSession(instance, settings);
   await removeFilesOf(instance, settings);
-  return code !== EXIT_PROCESSES_LEFT;
+  return !hasCleanupFailed(code, stopLog);
 }
 
 /** Removes the files of a daemon that is not running, except for its session file. */

@@ -51,7 +51,7 @@ export async function stopInstance(instance: Instance, settings: DaemonSettings)
     logFileOf(instance.name, settings),
   );
   printStopWarnings(log, settings);
-  const isClean = await cleanUpAfter(instance, settings);
+  const isClean = await cleanUpAfter(instance, settings, log);
   await updatePidFile(
     instance.pidFile,
     (all) => all.filter((other) => !isSameProcess(other, instance)),

@@ -2,7 +2,6 @@ import { createHash } from "node:crypto";
 import { basename, join } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import { monotonicNow } from "../../base/clock.ts";
-import { EXIT_PROCESSES_LEFT } from "../../base/exit_codes.ts";
 import { machineId } from "../../os/host_identity.ts";
 import { readKernelFile } from "../../os/libc.ts";
 import { enabledDirectory, type Scope } from "../../os/systemd/boot.ts";
@@ -17,7 +16,7 @@ import {
   realPath,
 } from "../daemons/settings.ts";
 import { lastLines } from "../daemons/start.ts";
-import { cleanupError } from "../daemons/remains.ts";
+import { cleanupError, hasCleanupFailed } from "../daemons/remains.ts";
 import { stopInstances } from "../daemons/stop.ts";
 import { logDuring, printStopWarnings } from "../daemons/stop_warnings.ts";
 import { OperationError } from "../errors.ts";
@@ -248,8 +247,9 @@ export async function stopUnitsAndInstances(
         .catch((cause) => {
           throw new OperationError(`Cannot stop ${unit.name}: ${cause.message}`, { cause });
         });
-    printStopWarnings(await logOfStop(unit, stop), settings);
-    if (await hasReleaseFailed(unit)) unclean ??= unit;
+    const log = await logOfStop(unit, stop);
+    printStopWarnings(log, settings);
+    if (await hasReleaseFailed(unit, log)) unclean ??= unit;
   }
   if (running.length === 0 || (isAll || name) && (await findUnmanaged(settings, name)).length > 0) {
     await stopInstances({ isAll, name }, settings);
@@ -258,10 +258,14 @@ export async function stopUnitsAndInstances(
 }
 
 /** Asks systemd for the exit code of `masterd release`, because this user may be unable to read the session file. */
-async function hasReleaseFailed({ name, kind, systemd }: Unit): Promise<boolean> {
+async function hasReleaseFailed({ name, kind, systemd }: Unit, stopLog: string): Promise<boolean> {
   if (kind !== "standalonesession") return false;
   const commands = await systemd.property(name, "ExecStopPost");
-  return new RegExp(`code=exited ; status=${EXIT_PROCESSES_LEFT}\\b`).test(commands);
+  const codes = [...commands.matchAll(/code=exited ; status=(\d+)/g)].map(([, code]) =>
+    Number(code)
+  );
+  // An operator can add further commands.
+  return (codes.length > 0 ? codes : [undefined]).some((code) => hasCleanupFailed(code, stopLog));
 }
 
 async function logOfStop(unit: Unit, stop: () => Promise<void>): Promise<string> {

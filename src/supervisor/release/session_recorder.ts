@@ -8,6 +8,7 @@ import { invariant } from "../../base/invariant.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { delegatedCgroup } from "../../os/cgroup.ts";
 import { ownNamespaces } from "../../os/processes.ts";
+import { CLEANUP_DUE_MESSAGE } from "../command_state.ts";
 import type { Unfinished } from "../holdings.ts";
 import type { Workload } from "../workload/workload.ts";
 import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
@@ -140,7 +141,7 @@ export class SessionRecorder implements AsyncDisposable {
   /** Deletes the file, unless an after-stop hook is still due. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#workload?.afterStop && !this.#kept) return await this.#file[Symbol.asyncDispose]();
-    this.#logger.error("the after-stop hook has not succeeded; the next start repeats it");
+    this.#logger.error(CLEANUP_DUE_MESSAGE);
     this.#credentials = undefined;
     await this.#write().catch((error) => this.#report("it still names the closed session", error));
     await this.#file.leave();
