@@ -211,6 +211,20 @@ export function answering({ masters }: Masters): AnsweringMaster[] {
   });
 }
 
+/** Masters that have seen a later transaction than ZooKeeper's leader has. Followers may lag. */
+export function aheadOfServers(
+  snapshot: Pick<ClusterSnapshot, "masters" | "servers">,
+): AnsweringMaster[] {
+  const zxids = (snapshot.servers ?? []).flatMap(({ state }) =>
+    state.kind === "serving" && ["leader", "standalone"].includes(state.mode) && state.zxid
+      ? [BigInt(state.zxid)]
+      : []
+  );
+  return answering(snapshot).filter(({ status: { connection: { lastZxid = "0" } } }) =>
+    zxids.length > 0 && zxids.every((zxid) => zxid < BigInt(lastZxid))
+  );
+}
+
 /** Masters that report themselves as the leader. */
 export function reportedLeaders(snapshot: Masters): AnsweringMaster[] {
   return answering(snapshot).filter(({ status }) => status.role === "leader");

@@ -18,6 +18,7 @@ import {
 } from "./master_places.ts";
 import {
   actingLeader,
+  aheadOfServers,
   type ClusterSnapshot,
   type Election,
   type MasterAnswer,
@@ -57,10 +58,13 @@ export class NodeSurvey {
     { signal, limitMs }: CollectOptions,
   ): Promise<ClusterSnapshot> {
     const options = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };
-    const [masters, servers] = await Promise.all([
+    const [masters, first] = await Promise.all([
       this.#askMasters(election, expected, options),
       this.#askServers(expected, options),
     ]);
+    // A master that has answered after a server may have seen a transaction since. That is no loss of data.
+    const isAhead = aheadOfServers({ masters, servers: first }).length > 0;
+    const servers = isAhead ? await this.#askServers(expected, options) : first;
     const { clusterId, mode } = this.#settings.highAvailability;
     const seen = { clusterId, mode: mode.kind, election, masters, servers };
     return {

@@ -4,8 +4,8 @@ import { isLoopback } from "../../net/locality.ts";
 import { parsePlace } from "../collect/master_snapshot.ts";
 import { isAtLimit, modeOf } from "../ensemble/server_state.ts";
 import {
+  aheadOfServers,
   answering,
-  type AnsweringMaster,
   type ClusterSnapshot,
   reportedLeaders,
   seenElection,
@@ -254,18 +254,6 @@ function withoutQuorum({ election, servers = [] }: ClusterSnapshot) {
   if (running.length + silent.length < servers.length) return undefined;
   const names = (some: readonly ServerSnapshot[]) => some.map(({ name }) => name);
   return { running: names(running), silent: names(silent), all: servers.length };
-}
-
-/** Masters that have seen a later transaction than ZooKeeper's leader has. Followers may lag. */
-function aheadOfServers(snapshot: ClusterSnapshot): AnsweringMaster[] {
-  const zxids = (snapshot.servers ?? []).flatMap(({ state }) =>
-    state.kind === "serving" && ["leader", "standalone"].includes(state.mode) && state.zxid
-      ? [BigInt(state.zxid)]
-      : []
-  );
-  return answering(snapshot).filter(({ status: { connection: { lastZxid = "0" } } }) =>
-    zxids.length > 0 && zxids.every((zxid) => zxid < BigInt(lastZxid))
-  );
 }
 
 function whyNot({ state }: ServerSnapshot): string {
