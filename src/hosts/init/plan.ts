@@ -24,6 +24,8 @@ export interface ClusterRequest {
   readonly witness?: SshHost;
   readonly clientPort: number;
   readonly failoverMs?: number;
+  /** The servers will use TLS. This affects only the timing. */
+  readonly isSecure?: boolean;
   /** The flink-conf.yaml that init wrote before, if any. */
   readonly previous?: string;
   /** They override the defaults. With a quorum, the cluster gets no ZooKeeper servers of its own. */
@@ -107,7 +109,7 @@ function planFiles(
 /** A cluster of an earlier version may be running, and changing its ticks takes several steps. So it keeps its timing. */
 export function timingOf(request: ClusterRequest): Timing & Partial<PlannedTiming> {
   if (keepsDefaults(request) && !request.previous?.includes(TIMING_NOTE)) return USUAL_TIMING;
-  const options = { keepsDefaults: keepsDefaults(request) };
+  const options = { keepsDefaults: keepsDefaults(request), isSecure: request.isSecure };
   return planTiming(givenSettings(request), request.failoverMs, options);
 }
 

@@ -18,6 +18,8 @@ import { defaultTimeoutMs } from "../../supervisor/watchdog/timing.ts";
 export const MIN_FAILOVER_MS = 1500;
 /** The shortest time that tolerates TOLERATED_STALL_MS. */
 const DEFAULT_FAILOVER_MS = 3300;
+/** On busy hosts, the handshakes of TLS make an election among the servers outlast TOLERATED_STALL_MS. */
+const SECURE_FAILOVER_MS = 4000;
 /** A shorter time cannot outlast an election among the servers, and is accepted with a warning. */
 const ELECTION_PROOF_MS = 2000;
 const KERNEL_REMOVAL_FROM_MS = 6000;
@@ -41,14 +43,15 @@ export interface PlannedTiming extends Timing {
 export function planTiming(
   given: ReadonlyMap<string, string>,
   failoverMs?: number,
-  { keepsDefaults = false } = {},
+  { keepsDefaults = false, isSecure = false } = {},
 ): PlannedTiming {
   const { sessionMs, tickMs, removal, hasVirtualIp, ...own } = readSettings(given);
   if (failoverMs !== undefined && sessionMs !== undefined) {
     throw invalidTime(`it sets ${KEYS.sessionTimeout.name}; write only one of the two`);
   }
   const hasOwnServers = !given.has(KEYS.quorum.name);
-  const defaultMs = keepsDefaults ? FORMER_FAILOVER_MS : DEFAULT_FAILOVER_MS;
+  const currentMs = isSecure ? SECURE_FAILOVER_MS : DEFAULT_FAILOVER_MS;
+  const defaultMs = keepsDefaults ? FORMER_FAILOVER_MS : currentMs;
   const wantedMs = failoverMs ?? sessionMs ??
     (hasOwnServers ? defaultMs : USUAL_TIMING.sessionTimeoutMs);
   const stopGraceMs = keepsDefaults || own.stopGraceMs !== undefined

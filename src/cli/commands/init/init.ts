@@ -82,13 +82,14 @@ export async function init(context: CommandContext): Promise<number> {
   protectPackage(confDir, context);
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
-  const planned = { ...request, previous, settings: [...tokens, ...request.settings] };
   const key = await chooseKey(request, context);
-  const open = planCluster(planned);
+  const settings = [...tokens, ...request.settings];
+  const planned = { ...request, previous, settings, isSecure: key !== undefined };
+  const open = planCluster({ ...planned, isSecure: false });
   const bodies = {
     // The list of an earlier call must not stay.
     ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
-    ...key ? securePlan(open, request) : open,
+    ...key ? securePlan(planCluster(planned), request) : open,
   };
   if (options.flag("dry-run")) {
     const units = new Map(request.settings).get(KEYS.jobmanagerUnits.name);
