@@ -13,6 +13,16 @@ export function ifExists<T>(access: () => T): T | undefined {
   }
 }
 
+/** For code of the guard, where `existsSync()` would load node:fs, which takes memory. Errors count as absence. */
+export function exists(path: string): boolean {
+  try {
+    Deno.statSync(path);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
 /** The names in a directory; none if there is no such directory. */
 export async function listDirectory(path: string): Promise<string[]> {
   try {

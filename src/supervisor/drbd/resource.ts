@@ -1,11 +1,10 @@
 /** The DRBD 8.4 resource of this host. Its state comes from /proc and /run, which need no process and no disk. */
 
-import { existsSync } from "node:fs";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { poll } from "../../base/async/delay.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { ifExists, replaceFile } from "../../os/files.ts";
+import { exists, ifExists, replaceFile } from "../../os/files.ts";
 import { readKernelFile } from "../../os/libc.ts";
 import { withoutComments } from "../launch/shell.ts";
 import { outputOf, type Run } from "../units/systemctl.ts";
@@ -125,7 +124,7 @@ export class HostResource implements Resource {
   }
 
   get hasProof(): boolean {
-    return existsSync(`${this.#directory}/in-sync`);
+    return exists(`${this.#directory}/in-sync`);
   }
 
   set hasProof(hasProof: boolean) {
