@@ -168,7 +168,8 @@ async function checkThisHost(
     await findOtherUsers(zookeeper, signal);
   if (users) {
     throw new OperationError(
-      `ZooKeeper is running for ${users}. Stop all its clients, and run masterd stop-cluster.`,
+      `ZooKeeper is running for ${users}. Stop all its clients, and run masterd stop-cluster. ` +
+        "If that leaves ZooKeeper running, also run masterd stop-zookeeper-quorum.",
     );
   }
   await requireStopped(settings);
