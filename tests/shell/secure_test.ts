@@ -56,6 +56,20 @@ Deno.test("init warns of an open ZooKeeper, and keeps the key of a secure one", 
   assert.match(await masterd(home, init, 1), /Copy it from another host/);
 });
 
+Deno.test("init keeps the timing of a closed cluster, and does not call a reopened one secure", async () => {
+  await using home = await unpacked();
+  const init = "init --skip-checks dark1 dark2 dark3";
+  assert.match(await masterd(home, `${init} --secure --dry-run`), /session-timeout: 4 s/);
+  await masterd(home, init);
+  await masterd(home, "secure --local");
+  await appendFile(home.path("conf/flink-conf.yaml"), "# mine\n");
+  assert.match(await masterd(home, init), /is up to date/);
+  const main = read(home, "conf/flink-conf.yaml");
+  assert.match(main, /session-timeout: 3300 ms/);
+  await home.configure({ "flink-conf.yaml": main.replace(/^masterd.zookeeper.secure:.*\n/m, "") });
+  assert.match(await masterd(home, `${init} --secure`, 1), /run masterd secure/);
+});
+
 Deno.test("secure keeps edits, which init then accepts, and changes nothing after an error", async () => {
   await using home = await unpacked();
   const init = initLocal(freePort());

@@ -15,6 +15,8 @@ export interface GeneratedFile {
   readonly isKept: boolean;
 }
 
+const SECURE_SETTING = /^masterd\.(?:zookeeper\.secure: |secure=)true/m;
+
 /**
  * Compares new files with those in the directory. A file can be replaced if it equals the example or matches the
  * checksum in its first line. An edited file is kept if init would write the same as last time. Any other edited file
@@ -36,9 +38,9 @@ export async function compareFiles(
     const old = (await findConfFile(confDir, name))?.text;
     const example = (await findConfFile(exampleDir, name))?.text;
     const wasSecured = name in securedFrom && old !== undefined &&
-      isGeneratedFrom(old, securedFrom[name]!) &&
-      /^masterd\.(?:zookeeper\.secure: |secure=)true/m.test(old);
-    if (old !== undefined && (wasSecured || isGeneratedFrom(old, body))) {
+      isGeneratedFrom(old, securedFrom[name]!) && SECURE_SETTING.test(old);
+    const wasOpened = SECURE_SETTING.test(body) && !SECURE_SETTING.test(old ?? "");
+    if (old !== undefined && !wasOpened && (wasSecured || isGeneratedFrom(old, body))) {
       files.push({ name, text: old, isKept: true });
     } else if (old === undefined || old === example || isUnchanged(old)) {
       files.push({ name, text: `${header(body)}\n${body}`, isKept: false });

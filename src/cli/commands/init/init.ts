@@ -17,6 +17,7 @@ import { HostCalls, type HostNote, mergeNotes } from "../../../hosts/host_calls.
 import {
   compareFiles,
   type GeneratedFile,
+  isGeneratedFrom,
   readGenerated,
   writeFiles,
 } from "../../../hosts/init/generated_files.ts";
@@ -83,9 +84,12 @@ export async function init(context: CommandContext): Promise<number> {
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
   const key = await chooseKey(request, context);
-  const settings = [...tokens, ...request.settings];
-  const planned = { ...request, previous, settings, isSecure: key !== undefined };
-  const open = planCluster({ ...planned, isSecure: false });
+  const asked = { ...request, previous, settings: [...tokens, ...request.settings] };
+  const open = planCluster(asked);
+  // `masterd secure` keeps the timing, and a repeated call must recognize that file.
+  const isSecure = key !== undefined &&
+    !isGeneratedFrom(previous ?? "", securePlan(open, request)["flink-conf.yaml"]);
+  const planned = { ...asked, isSecure };
   const bodies = {
     // The list of an earlier call must not stay.
     ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
