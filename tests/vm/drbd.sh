@@ -2,10 +2,12 @@
 # A part of run.sh: follows docs/drbd.md on two guests with the real DRBD. A client outside writes to PostgreSQL during
 # faults. No acknowledged write may be lost, and no two hosts may be primary at once.
 # CASES selects functions `case_NAME` of drbd_cases.sh by NAME. `forced_promotion` follows the advice of the findings
-# drbd-no-replica and drbd-split-brain.
+# drbd-no-replica and drbd-split-brain. On a busy machine, SLOWDOWN=2 doubles the times of masterd.
 set -euo pipefail
 # shellcheck source=tests/vm/pair.sh
 source tests/vm/pair.sh
+# shellcheck source=tests/vm/uml.sh
+source tests/vm/uml.sh
 # shellcheck source=tests/vm/drbd_hosts.sh
 source tests/vm/drbd_hosts.sh
 # shellcheck source=tests/vm/drbd_checks.sh
@@ -13,15 +15,15 @@ source tests/vm/drbd_checks.sh
 # shellcheck source=tests/vm/drbd_cases.sh
 source tests/vm/drbd_cases.sh
 # Most cases wait for the end of a session, so it is shorter than that of pair.sh.
-readonly SERVER_TICK_S=5
-readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time 100s \
-  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s -D masterd.jobmanager.watchdog-timeout=25s"
+readonly SERVER_TICK_S=$((3 * ${SLOWDOWN:=1}))
+readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time $((60 * SLOWDOWN))s \
+  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s"
 
 # The first block of commands with the text, adapted to the guests and their slowness.
 page() { # TEXT
   TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
-    sed -e '/^apt-get/d; s|/dev/sdx|/dev/vdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
-      -e "s/--witness host3 --secure/${OUTSIDE}/; s/after-stop-timeout=10s/after-stop-timeout=20s/" \
+    sed -e '/^apt-get/d; s|/dev/sdx|/dev/ubdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
+      -e "s/--witness host3 --secure/${OUTSIDE}/; s/after-stop-timeout=10s/after-stop-timeout=$((10 * SLOWDOWN))s/" \
       -e 's/protocol C;/& ping-timeout 100; socket-check-timeout 5;/' \
       -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/'
 }
@@ -36,8 +38,18 @@ create_resource() {
   on 1 "set -e; $(page mkfs)"
 }
 
+check_setup() {
+  local init
+  init="$(page 'masterd init')"
+  refused watchdog run "${init/--watchdog/}"
+  refused 'is on the DRBD resource r0.*add --drbd r0' run "${init/--drbd r0/}"
+  on 2 "systemctl -q disable drbd@r0.target && sed -i.good '/fenc/d; s/protocol C;/protocol A; after-sb-0pri discard-least-changes;/' /etc/drbd.d/r0.res"
+  refused 'host2: .*protocol C;.*after-sb-0pri disconnect;.*fencing resource-and-stonith;.*fence-peer ".*host2: .*at boot' run "${init}"
+  on 2 'systemctl -q enable drbd@r0.target && mv /etc/drbd.d/r0.res.good /etc/drbd.d/r0.res'
+  echo "ok: setup refuses an unsafe resource, after ${SECONDS} s"
+}
+
 start_cluster() {
-  copy_binary
   run "$(page 'masterd init')"
   mkdir "${work}/operator"
   on 1 tar -C /opt/masterd -ch conf | tar -C "${work}/operator" -x
@@ -74,6 +86,8 @@ main() {
   start_guest 1
   start_guest 2
   create_resource
+  copy_binary
+  check_setup
   start_cluster
   start_client
   expect_recovery

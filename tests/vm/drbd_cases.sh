@@ -130,6 +130,39 @@ case_disk_of_leader() {
   on "${leader}" "$(page 'drbdadm attach')"
 }
 
+case_operations() {
+  cut_link
+  expect_degraded
+  refused 'replica of r0 has been behind' masterd switchover --to "host${standby}:8081"
+  refused 'is not in maintenance' masterd maintenance on "host${leader}"
+  refused 'No failover is possible' run ./masterd rolling-restart
+  is_primary "${leader}"
+  expect_recovery
+
+  # The pause keeps a leader without a disk, which then depends on the standby.
+  masterd pause >/dev/null
+  break_disk "${leader}"
+  await reports drbd-degraded warning
+  refused 'the service needs its replica' masterd maintenance on "host${standby}"
+  expect_service
+  repair_disk "${leader}"
+  on "${leader}" "$(page 'drbdadm attach')"
+  masterd resume >/dev/null
+}
+
+# The stand-in for an earlier release is this one, with a check-config that does not list the key.
+case_downgrade() {
+  run bash -e <<'END'
+mkdir /root/earlier && cp -rL bin /root/earlier && cd /root/earlier
+printf '%s\n' '#!/bin/sh' '/opt/masterd/masterd "$@" | sed /jobmanager.drbd/d' >masterd
+chmod +x masterd
+/opt/masterd/masterd --version | grep -Eom 1 '[0-9]+\.[0-9.]+' | head -n 1 >VERSION
+find masterd bin -type f | xargs sha256sum >SHA256SUMS
+tar -cf ../earlier.tar .
+END
+  refused 'lacks masterd.jobmanager.drbd.*Nothing was changed' run ./masterd upgrade --force /root/earlier.tar
+}
+
 case_zookeeper_and_link() {
   local count
   stop_servers 1 2 3
@@ -200,12 +233,15 @@ case_without_record() {
 sed -i 's/fence-peer ".*"/fence-peer "exit 7"/' /etc/drbd.d/r0.res
 sed -i '/jobmanager.drbd:/d' /opt/masterd/conf/flink-conf.yaml
 printf 'masterd.jobmanager.%s: drbdadm %s r0\n' before-start primary after-stop secondary >>/opt/masterd/conf/flink-conf.yaml
+rm -r /run/masterd-drbd
 sync
 END
   done
   for n in 1 2; do start_master "${n}"; done
   expect_service
   await find_roles
+  # Each check of the resource would create this directory.
+  for n in 1 2; do on "${n}" test ! -e /run/masterd-drbd; done
   cut_link
   await on "${leader}" grep -q Outdated /proc/drbd
   expect_service

@@ -5,6 +5,11 @@
 # Unlike `!`, this ends the script.
 not() { ! "$@"; }
 
+refused() { # PATTERN COMMAND...
+  not "${@:2}" &>"${work}/refusal.log"
+  [[ "$(<"${work}/refusal.log")" =~ $1 ]]
+}
+
 sql() {
   setpriv --pdeathsig KILL psql --no-psqlrc -qAt -v ON_ERROR_STOP=1 "$@" -d 'host=10.78.0.9 user=shop password=secret
     sslmode=disable connect_timeout=30 tcp_user_timeout=15000 keepalives_idle=5 keepalives_interval=5'
@@ -15,14 +20,14 @@ start_client() {
   sql -c 'CREATE TABLE writes (id uuid DEFAULT gen_random_uuid())'
   touch "${work}"/{acknowledged,given-up}
   while sleep 2; do
-    sql <<<'INSERT INTO writes DEFAULT VALUES RETURNING id \watch 0.5' || true
+    sql <<<'INSERT INTO writes DEFAULT VALUES RETURNING id \watch 1' || true
   done >>"${work}/acknowledged" 2>"${work}/client.log" &
   daemons+=($!)
 }
 
 acknowledged() { grep -Ex '.{36}' "${work}/acknowledged" || true; }
 write_count() { acknowledged | wc -l; }
-has_written() { (($(write_count) >= $1)); }
+has_written() { sleep 1 && (($(write_count) >= $1)); }
 expect_service() { await has_written $(($(write_count) + 10)); }
 
 find_lost_writes() {
@@ -48,7 +53,7 @@ status_has() { # FILTER OF JQ
 }
 
 reports() { status_has "any(.findings[]; .name == \"$1\" and .severity == \"$2\")"; } # CODE SEVERITY
-is_primary() { [[ "$(grep -E "^$1 (primary|secondary|off)" "${work}/roles.log" | tail -n 1)" == *primary ]]; }
+is_primary() { sleep 1 && [[ "$(grep -E "^$1 (primary|secondary|off)" "${work}/roles.log" | tail -n 1)" == *primary ]]; }
 had_split_brain() { [[ "$(grep -E 'split-brain|resolved' "${work}/roles.log" | tail -n 1)" == *split-brain ]]; }
 
 had_two_primaries() {
@@ -61,6 +66,7 @@ expect_degraded() {
   expect_service
   is_primary "${leader}"
   not is_healthy
+  ask "${leader}" metrics | grep -E '^masterd_drbd_in_sync(\{.*\})? 0$' >/dev/null
   not masterd switchover --to "host${standby}:8081" &>>"${work}/switchover.log"
 }
 

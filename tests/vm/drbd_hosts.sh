@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # The hardware of drbd.sh: two guests with a watchdog, a disk each and a replication link, and three ZooKeeper servers.
-# The servers run outside the guests, where they need no emulation. Sourced after pair.sh.
+# The servers run outside the guests, where they are faster. Sourced after uml.sh.
 # shellcheck disable=SC2154
 
 prepare_hardware() {
@@ -19,14 +19,13 @@ prepare_hardware() {
 cut_link() { ip link set replication down; }
 repair_link() { ip link set replication up; }
 
-# The writes of QEMU to an immutable file fail, and the guest gets I/O errors.
+# The writes to an immutable file fail, and the guest gets I/O errors.
 break_disk() { chattr +i "${work}/disk$1"; }
 repair_disk() { chattr -i "${work}/disk$1"; }
 
 start_guest() { # N
-  power_on "$1" -device i6300esb -drive "file=${work}/disk$1,format=raw,if=virtio,cache=unsafe" \
-    -netdev "tap,id=replica,ifname=replica$1,script=no,downscript=no" \
-    -device "virtio-net-pci,netdev=replica,mac=02:00:00:00:01:0$1,romfile=" -serial stdio > >(note_roles "$1")
+  await test ! -e "${work}/$1/pid"
+  power_on "$1" "ubd1=${work}/disk$1" "eth1=tuntap,replica$1,02:00:00:00:01:0$1" > >(note_roles "$1")
   await test -s "${work}/$1/pid"
 }
 

@@ -27,27 +27,32 @@ disconnect() { # N
   ip link set "port$1" down
 }
 
-power_on() { # N [OPTION OF QEMU]...
-  local home="${work}/$1" identity
+# Writes its PID to the file `N/pid`, and returns 0 after a reset.
+run_machine() { # N ARGUMENTS-OF-THE-KERNEL [OPTION OF QEMU]...
+  local home="${work}/$1"
   # With fixed addresses, QEMU need not translate each program again at every start.
   local faster='norandmaps nokaslr mitigations=off cryptomgr.notests tsc=reliable no_timer_check thash_entries=512'
+  # Linux shares the processors among sessions, so in one session the guests would starve on a busy machine.
+  setsid setpriv --pdeathsig KILL \
+    qemu-system-x86_64 -accel tcg -cpu Nehalem -m 1536 -nodefaults -display none -device virtio-rng-pci \
+    -kernel "${IMAGE}/vmlinuz" -initrd "${IMAGE}/initrd" -append "console=ttyS0 ${faster} $2" \
+    -drive "file=${home}/disk,format=raw,if=virtio,cache=unsafe" \
+    -netdev "tap,id=net,ifname=port$1,script=no,downscript=no" \
+    -device "virtio-net-pci,netdev=net,mac=02:00:00:00:00:0$1,romfile=" \
+    -action watchdog=reset -no-reboot -serial "file:${home}/console" -pidfile "${home}/pid" "${@:3}"
+}
+
+power_on() { # N [OPTION OF THE MACHINE]...
+  local home="${work}/$1" identity
   identity="guest=$1 systemd.hostname=host$1 systemd.machine_id=$(printf %032d "$1")"
   [[ -d "${home}" ]] || { mkdir "${home}" && cp --sparse=always "${IMAGE}/disk" "${home}"; }
   rm -f "${home}/reset"
   connect "$1"
   {
-    # Linux shares the processors among sessions, so in one session the guests would starve on a busy machine.
-    setsid setpriv --pdeathsig KILL \
-      qemu-system-x86_64 -accel tcg -cpu Nehalem -m 1536 -nodefaults -display none -device virtio-rng-pci \
-      -kernel "${IMAGE}/vmlinuz" -initrd "${IMAGE}/initrd" -append "console=ttyS0 quiet net.ifnames=0 ${faster} ${identity}" \
-      -drive "file=${home}/disk,format=raw,if=virtio,cache=unsafe" \
-      -netdev "tap,id=net,ifname=port$1,script=no,downscript=no" \
-      -device "virtio-net-pci,netdev=net,mac=02:00:00:00:00:0$1,romfile=" \
-      -action watchdog=reset -no-reboot -serial "file:${home}/console" -pidfile "${home}/pid" "${@:2}" &&
-      date +%s%3N >"${home}/reset"
+    run_machine "$1" "quiet net.ifnames=0 ${identity}" "${@:2}" && date +%s%3N >"${home}/reset"
     hang_up "$1"
     rm -f "${home}/pid"
-  } 2>"${work}/qemu$1.log" &
+  } 2>"${work}/machine$1.log" &
 }
 
 await_boot() { await on "$1" true 2>/dev/null; }

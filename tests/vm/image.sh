@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds the kernel, initramfs and disk of the guests in guests.sh, unless they are up to date. Call it in the directory
+# Builds the kernels, initramfs and disk of the guests in guests.sh, unless they are up to date. Call it in the directory
 # of the project, on Debian 12 for x86_64.
 set -euo pipefail
 
@@ -40,6 +40,16 @@ unpack_kernel() {
   (cd initramfs && find . | ./busybox cpio -oH newc) >initrd
 }
 
+# A second kernel for the same disk; see uml.sh.
+unpack_user_mode_linux() {
+  apt-get -qq -o APT::Sandbox::User=root download user-mode-linux
+  dpkg -x user-mode-linux_*.deb uml
+  mv uml/usr/bin/linux.uml .
+  mv uml/usr/lib/uml/modules/* root/usr/lib/modules
+  rm -r uml user-mode-linux_*.deb
+  chroot root depmod "$(./linux.uml --version)"
+}
+
 configure() {
   local unit
   ssh-keygen -q -t ed25519 -N '' -f key
@@ -63,6 +73,7 @@ main() {
   cd "${IMAGE}.new"
   unshare --mount mmdebstrap --quiet --variant=essential --dpkgopt=force-unsafe-io --include="${PACKAGES[*]}" bookworm root
   unpack_kernel
+  unpack_user_mode_linux
   configure
   mkfs.ext4 -q -E lazy_itable_init=0 -d root disk 3G
   rm -rf --one-file-system root initramfs

@@ -19,7 +19,8 @@ main() {
     [[ " ${PARTS[*]} " == *" ${part} "* ]] || { echo "Unknown part ${part}; use one of: ${PARTS[*]}" >&2 && exit 64; }
   done
   tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
-    mkfs.ext4=e2fsprogs qemu-system-x86_64=qemu-system-x86
+    mkfs.ext4=e2fsprogs
+  [[ "$*" == drbd ]] || tools/apt.sh qemu-system-x86_64=qemu-system-x86
   if [[ " $* " == *" drbd "* ]]; then
     tools/apt.sh psql=postgresql-client jq=jq java=default-jre-headless
     tools/build/zookeeper_jars.sh >/dev/null
