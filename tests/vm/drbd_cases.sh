@@ -73,10 +73,11 @@ case_partition_with_link() {
 }
 
 # The service must wait for the leader, and must then return without the link.
-lose_only_replica() {
+lose_only_replica() { # [COMMAND TO RUN MEANWHILE]...
   lose_guest "${leader}"
   connect "${standby}"
   expect_no_takeover
+  "$@"
   connect "${leader}"
   expect_service
   is_primary "${leader}"
@@ -116,9 +117,7 @@ case_resync_then_leader() {
   repair_link
   await status_has 'any(..; .connection? == "SyncTarget" and .syncedPercent != null)'
   expect_degraded
-  lose_only_replica
-  not on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')" &>"${work}/promote.log"
-  grep -q Inconsistent "${work}/promote.log"
+  lose_only_replica refused Inconsistent on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
   on "${standby}" drbdsetup disk-options 0 --resync-rate=50M
 }
 
