@@ -46,8 +46,11 @@ Deno.test("the README has the failover times of init", async () => {
   const readme = (await Deno.readTextFile(new URL("README.md", ROOT))).replace(/\s+/g, " ");
   const unit = [KEYS.jobmanagerUnits.name, "nginx"] as const;
   const watchdog = [KEYS.watchdog.name, "/dev/watchdog"] as const;
-  const times = [[], [unit], [watchdog], [unit, watchdog]]
-    .map((settings) => `${planTiming(new Map(settings)).sessionTimeoutMs / 1000} s`);
+  const times = [
+    planTiming(new Map()),
+    planTiming(new Map(), undefined, { isSecure: true }),
+    ...[[unit], [watchdog], [unit, watchdog]].map((settings) => planTiming(new Map(settings))),
+  ].map(({ sessionTimeoutMs }) => `${sessionTimeoutMs / 1000} s`);
   assert.deepEqual(
     /after the loss of a host.*? - /.exec(readme)?.[0].match(/\d[\d.]* s\b/g),
     times,
