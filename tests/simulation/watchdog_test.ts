@@ -192,6 +192,13 @@ Deno.test("ipmi_watchdog is refused if it cannot be disarmed, resets nothing, or
   }
 });
 
+Deno.test("a magic character of an earlier holder does not let a crash disarm the device", async () => {
+  using host = new Host(Object.assign(new FakeWatchdog(), { written: "V" }));
+  await host.lead();
+  host.device.close();
+  assert.ok(host.device.isArmed);
+});
+
 Deno.test("a master does not disarm ipmi_watchdog when another master dies with it", async () => {
   using host = new Host(new FakeIpmiWatchdog());
   host.device.open();
@@ -213,7 +220,7 @@ Deno.test("nothing starts if the controller of ipmi_watchdog does not answer", a
 });
 
 Deno.test("ipmi_watchdog gets the magic close only while it is disarmed", async () => {
-  for (const [role, written] of [["open", "V"], ["lead", ""]] as const) {
+  for (const [role, written] of [["open", "V"], ["lead", "\0"]] as const) {
     using host = new Host(new FakeIpmiWatchdog());
     (await host[role]())[Symbol.dispose]();
     assert.equal(host.device.written, written);

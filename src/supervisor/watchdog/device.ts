@@ -167,6 +167,9 @@ export class WatchdogDevice implements Disposable {
     if (fault !== undefined) throw new WatchdogError(path, fault);
     using stack = new DisposableStack();
     const device = stack.use(new WatchdogDevice(path, system));
+    // The kernel remembers a magic character that an earlier holder wrote to the disarmed device, until the next write.
+    // A crash of this daemon would then disarm it.
+    system.write(device.#fd, "\0");
     device.disarm();
     if (!device.#hasMagicClose()) throw new WatchdogError(path, "unsafe");
     stack.move();

@@ -13,7 +13,7 @@ export class FakeWatchdog implements WatchdogSystem {
   /** With this, it accepts no other timeout. */
   fixedTimeoutS: number | undefined;
   isOpen = false;
-  /** Since it was opened. */
+  /** The last write. Like the kernel, it keeps that through the close of a disarmed device. */
   written = "";
   /** Infinity while it is disarmed. */
   resetsAt = Infinity;
@@ -36,7 +36,6 @@ export class FakeWatchdog implements WatchdogSystem {
   open(): number {
     if (this.openErrno || this.isOpen) return -(this.openErrno || EBUSY);
     this.isOpen = true;
-    this.written = "";
     if (!this.isArmed) this.#restart();
     return 3;
   }
@@ -65,12 +64,12 @@ export class FakeWatchdog implements WatchdogSystem {
   }
 
   write(_: number, text: string): void {
-    this.written += text;
+    this.written = text;
   }
 
   /** The death of the holder has the same effect. */
   close(): void {
-    if (this.written.includes("V")) this.resetsAt = Infinity;
+    if (this.isArmed && this.written.includes("V")) [this.resetsAt, this.written] = [Infinity, ""];
     this.isOpen = false;
     if (this.isArmed) this.#restart();
   }
