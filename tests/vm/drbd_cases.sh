@@ -72,6 +72,20 @@ case_partition_with_link() {
   expect_takeover
 }
 
+# The leader cannot unmount, so only its reset prevents two primaries. Its earlier daemon has left a magic character in
+# the watchdog; see uml_init.sh.
+case_crash_with_link() {
+  on "${standby}" systemctl restart "'masterd-*-jobmanager-*'"
+  await is_healthy
+  case_switchover
+  await is_healthy
+  await find_roles
+  cut_link
+  on "${leader}" "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-*'"
+  await was_reset "${leader}"
+  start_guest "${leader}"
+}
+
 # The service must wait for the leader, and must then return without the link.
 lose_only_replica() { # [COMMAND TO RUN MEANWHILE]...
   lose_guest "${leader}"
@@ -135,6 +149,9 @@ case_operations() {
   refused 'replica of r0 has been behind' masterd switchover --to "host${standby}:8081"
   refused 'is not in maintenance' masterd maintenance on "host${leader}"
   refused 'No failover is possible' run ./masterd rolling-restart
+  masterd pause >/dev/null
+  refused 'failovers are paused' on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
+  masterd resume >/dev/null
   is_primary "${leader}"
   expect_recovery
 

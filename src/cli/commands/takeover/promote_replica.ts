@@ -23,7 +23,7 @@ async function promote(attempt: Attempt): Promise<Result> {
   if (!drbdOf(attempt.configuration.jobmanager.command)) {
     return refused("masterd.jobmanager.drbd is not set");
   }
-  const { master } = await findLocalMaster(attempt);
+  const { master, snapshot } = await findLocalMaster(attempt);
   const drbd = master?.status.drbd;
   if (master === undefined || drbd === undefined) return NO_MASTER;
   if (drbd.isCurrent) {
@@ -39,6 +39,10 @@ async function promote(attempt: Attempt): Promise<Result> {
         ? `${fact}. If the other replica is lost for good, add --force. That gives up all writes that only it has`
         : `${fact}. Not even --force promotes it`,
     );
+  }
+  // The consent would take effect only with `masterd resume`, which does not mention the loss.
+  if (snapshot.election.pause) {
+    return refused("failovers are paused; run `masterd resume`, and repeat this command");
   }
   const message = `${master.name} leads, although ${drbd.problem}.\n` +
     `The other host cannot lead until you discard its changes. ${discardAdvice(drbd.resource)}.`;
