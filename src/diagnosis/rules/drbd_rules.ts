@@ -77,9 +77,9 @@ export const DRBD_DEGRADED: Rule = rule({
   severity: "warning",
   isTransient: true,
   when: (snapshot) => {
-    // maintenance-without-reserve says the same, and pages nobody.
-    if (snapshot.hasStoppedMasterInMaintenance) return undefined;
     const replicas = replicasOf(snapshot);
+    // maintenance-without-reserve says the same, and pages nobody.
+    if (snapshot.hasStoppedMasterInMaintenance && !replicas.some(usesPeerDisk)) return undefined;
     // Before the first promotion there is no record, and a stopped program writes nothing.
     const isWritten = replicas.some(({ role }) => role === "Primary");
     const isDegraded = replicas.some((one) => !isInSync(one) || isWritten && !one.survivesPeer);
@@ -99,7 +99,11 @@ export const DRBD_DEGRADED: Rule = rule({
     if (replicas.every(isInSync)) {
       return `${WAIT} check that the masters reach ZooKeeper, and the web ports of each other`;
     }
-    return `Repair the host, its disk or the link, and run \`drbdadm adjust ${resource}\` on both hosts. ` +
+    const dependent = replicas.find(usesPeerDisk);
+    return (dependent
+      ? `Keep the other host running, because ${dependent.name} uses its disk. `
+      : "") +
+      `Repair the host, its disk or the link, and run \`drbdadm adjust ${resource}\` on both hosts. ` +
       "`journalctl -k -g drbd` shows the cause";
   },
 });
@@ -128,6 +132,10 @@ function replicasOf(snapshot: ClusterSnapshot): Reported[] {
   return answering(snapshot).flatMap(({ name, status }) =>
     status.drbd ? [{ ...status.drbd, name, status }] : []
   );
+}
+
+function usesPeerDisk(replica: DrbdStatus): boolean {
+  return replica.role === "Primary" && !hasData(replica) && replica.peerDisk === "UpToDate";
 }
 
 function isResynchronizing({ connection }: DrbdStatus): boolean {

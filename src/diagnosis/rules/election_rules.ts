@@ -84,7 +84,7 @@ export const ELECTION_RULES: readonly Rule[] = [
       `There is no leader, and no standby takes over: failovers are paused ${
         describePause(pause)
       }` +
-      ". `masterd resume` ends the pause, and the program then starts on another host",
+      ". `masterd resume` ends the pause, and the program then starts on another host that can lead",
     advice: () => "Run `masterd resume` to let a standby take over",
     explains: ["no-leader"],
   }),

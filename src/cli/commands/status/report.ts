@@ -222,7 +222,11 @@ function unitTable(snapshot: ClusterSnapshot, style: Style): string[] {
   ]);
   const resource = masters.find(({ status }) => status.drbd)?.status.drbd?.resource;
   if (resource !== undefined) {
-    const states = masters.map(({ status: { drbd } }) => drbd && `${drbd.role}, ${drbd.disk}`);
+    const states = masters.map(({ status: { drbd } }) =>
+      drbd && `${drbd.role}, ${drbd.disk}` +
+        // DRBD keeps calling a replica UpToDate while its peer writes without it.
+        (drbd.disk === "UpToDate" && !drbd.isCurrent ? ", may be stale" : "")
+    );
     rows.unshift([`DRBD ${resource}`, ...states]);
   }
   return rows.length === 0

@@ -15,7 +15,7 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
-import { BLIND, SITUATIONS } from "./situations.ts";
+import { ALONE, BLIND, SITUATIONS, STALE, withReplicas } from "./situations.ts";
 
 /** Returns the names of all findings, and the message and advice of the first one. */
 function found(more: Partial<ClusterSnapshot>) {
@@ -50,6 +50,24 @@ Deno.test("diagnose() reports a healthy cluster whose storage is not shared whil
     advice!,
     /^b:8081 cannot read the high-availability\.storageDir of the leader; share/,
   );
+});
+
+Deno.test("Maintenance of the standby does not hide that the leader has lost its own disk", () => {
+  const during = (leader: Parameters<typeof withReplicas>[0]) =>
+    found({
+      election: election({
+        queue: [candidate("a:8081", { isPublished: true })],
+        maintenance: [{ name: "b", ...PAUSE }],
+      }),
+      masters: [
+        withReplicas(leader, {}).masters![0]!,
+        master("b:8081", silent(), { isRegistered: false }),
+      ],
+    });
+  assert.deepEqual(during(ALONE).names, ["maintenance-without-reserve"]);
+  const { names, advice } = during({ ...STALE, disk: "Diskless" });
+  assert.deepEqual(names, ["drbd-degraded", "maintenance-without-reserve"]);
+  assert.match(advice!, /^Keep the other host running, because a:8081 uses its disk\. Repair/);
 });
 
 Deno.test("Every rule has a situation in which it applies", () => {

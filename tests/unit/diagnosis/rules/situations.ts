@@ -52,8 +52,8 @@ const IN_SYNC: DrbdStatus = {
   ...{ resource: "r0", role: "Secondary", peerRole: "Primary", connection: "Connected" },
   ...{ disk: "UpToDate", peerDisk: "UpToDate", isCurrent: true, survivesPeer: true },
 };
-const ALONE = { connection: "WFConnection", peerRole: "Unknown", peerDisk: "DUnknown" };
-const STALE = { isCurrent: false, survivesPeer: false, problem: "it is behind" };
+export const ALONE = { connection: "WFConnection", peerRole: "Unknown", peerDisk: "DUnknown" };
+export const STALE = { isCurrent: false, survivesPeer: false, problem: "it is behind" };
 
 function replica(drbd: Partial<DrbdStatus>): ReturnType<typeof reports> {
   const barred = drbd.problem &&
@@ -61,7 +61,7 @@ function replica(drbd: Partial<DrbdStatus>): ReturnType<typeof reports> {
   return reports({ status: { drbd: { ...IN_SYNC, ...drbd }, ...barred } });
 }
 
-function withReplicas(
+export function withReplicas(
   leader: Partial<DrbdStatus>,
   standby: Partial<DrbdStatus>,
 ): Partial<ClusterSnapshot> {

@@ -18,6 +18,7 @@ import {
   silent,
   vacant,
 } from "../../../../support/examples/snapshots.ts";
+import { ALONE, STALE, withReplicas } from "../../../diagnosis/rules/situations.ts";
 
 function status(more: Partial<ClusterSnapshot> = {}): ClusterStatus {
   return statusOf(cluster(more));
@@ -157,4 +158,11 @@ Deno.test("formatJson() contains a leader known only from ZooKeeper, or none", (
   assert.deepEqual([published.leader.isAnswering, published.leader.epoch], [false, "7"]);
   const none = status({ election: vacant(), masters: [], workers: undefined });
   assert.equal(JSON.parse(formatJson(none)).leader, null);
+});
+
+Deno.test("formatTables() marks a replica that only DRBD takes for current", () => {
+  assert.match(
+    formatTables(status(withReplicas(ALONE, { ...ALONE, ...STALE }))),
+    /^DRBD r0 +Primary, UpToDate +Secondary, UpToDate, may be stale$/m,
+  );
 });
