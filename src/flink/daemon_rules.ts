@@ -141,7 +141,7 @@ function wayPastBlocker(snapshot: FlinkSnapshot): string | undefined {
   return `${repair}to let the other jobs run, give it up with \`masterd job dismiss ${jobId}\`` +
     (resultFile
       ? `, and then delete the file: rm ${quoted(resultFile)}`
-      : ". Then submit it again from its last checkpoint");
+      : `. Then submit it again from its last checkpoint, the highest ${jobId}/chk-N in execution.checkpointing.dir`);
 }
 
 function reportsOf(daemons: readonly { supervisor?: SupervisorReport }[]): SupervisorReport[] {

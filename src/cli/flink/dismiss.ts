@@ -34,7 +34,8 @@ export function dismissJob(context: CommandContext): Promise<number> {
       context.print(
         blocker.resultFile
           ? `Dismissed job ${wanted}. Now delete ${blocker.resultFile}.`
-          : `Dismissed job ${wanted}. Its checkpoints stay in the storage, and the next leader runs the other jobs.`,
+          : `Dismissed job ${wanted}. Its checkpoints stay in the storage, and the next leader runs the other jobs. ` +
+            "The status reports the past crashes until that leader has run for a while.",
       );
       return EXIT_OK;
     }

@@ -104,15 +104,19 @@ export function planTiming(
     : { ...timing, stopGraceMs, addressRemoval: "guard", toleratedMs: toleratedMs(timing, needs) };
 }
 
-/** What the timing gives and costs, for the user of init. */
-export function describeTiming(sessionTimeoutMs: number, toleratedMs: number): string {
+/** What the timing gives and costs, for the user of init. A watchdog resets a stalled host before the lease ends. */
+export function describeTiming(
+  sessionTimeoutMs: number,
+  toleratedMs: number,
+  { hasWatchdog }: { hasWatchdog: boolean },
+): string {
   const seconds = (ms: number) => `${Math.floor(ms / 100) / 10} s`;
   const cost = toleratedMs < TOLERATED_STALL_MS
     ? " A busy host, a slow disk or an election among the ZooKeeper servers can take longer than that."
     : "";
-  return `A lost host is replaced after about ${
-    seconds(sessionTimeoutMs)
-  }. A leader whose host or network ` +
+  return `A lost host is replaced after about ${seconds(sessionTimeoutMs)}. A leader whose ${
+    hasWatchdog ? "network" : "host or network"
+  } ` +
     `stalls for more than ${seconds(toleratedMs)} is stopped.${cost}`;
 }
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { KEYS } from "../../../src/config/keys.ts";
 import { leaseBudget } from "../../../src/election/lease.ts";
-import { type PlannedTiming, planTiming } from "../../../src/hosts/init/timing.ts";
+import { describeTiming, type PlannedTiming, planTiming } from "../../../src/hosts/init/timing.ts";
 import { defaultTimeoutMs, resetWithinMs } from "../../../src/supervisor/watchdog/timing.ts";
 import { ROOT } from "./pages.ts";
 
@@ -76,4 +76,12 @@ Deno.test("the third time line has the timing of init with a hook and a watchdog
     "The hook gets": hookMs,
     "Its timeout is": watchdogMs,
   });
+});
+
+Deno.test("describeTiming() promises no tolerance for a stalled host that a watchdog resets earlier", () => {
+  assert.match(
+    describeTiming(12_000, 4800, { hasWatchdog: true }),
+    /whose network stalls .* 4\.8 s/,
+  );
+  assert.match(describeTiming(3300, 2500, { hasWatchdog: false }), /whose host or network stalls/);
 });

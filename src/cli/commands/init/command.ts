@@ -26,7 +26,7 @@ export const INIT: Declaration = {
     "unit": {
       kind: "list",
       placeholder: "UNIT",
-      summary: "systemd service or mount to run instead of a command; can be repeated",
+      summary: "systemd unit to run instead of a command; can be repeated",
     },
     "drbd": text("RESOURCE", "DRBD resource that the leader promotes before those units"),
     "ready": text("CHECK", "Health check of that command: a port, a URL or a command"),

@@ -146,7 +146,8 @@ export async function init(context: CommandContext): Promise<number> {
       toleratedMs !== undefined &&
       !files.some(({ name, isKept }) => name === "flink-conf.yaml" && isKept)
     ) {
-      context.print(describeTiming(sessionTimeoutMs, toleratedMs));
+      const hasWatchdog = Boolean(configuration.watchdog);
+      context.print(describeTiming(sessionTimeoutMs, toleratedMs, { hasWatchdog }));
     }
     if (configuration.watchdog) {
       const seconds = configuration.watchdog.timeoutMs / 1000;
