@@ -64,8 +64,10 @@ case_reboot_during_backup() {
 
 # The users of that file system are the whole host.
 case_busy_bind_mount_of_root() {
-  local since
+  local since kills
   full_group
+  # Earlier cases have used the same log.
+  kills="$(logged_kills)"
   start_stranger /srv/files
   disconnect 1
   since="${SECONDS}"
@@ -74,6 +76,8 @@ case_busy_bind_mount_of_root() {
   reconnect 1
   wait_for 90 says '/srv/files is still mounted' ./masterd doctor
   runs 1 stranger
-  not on 1 "grep 'killed a process' /opt/masterd/log/*"
+  [[ "$(logged_kills)" == "${kills}" ]]
   on 1 systemctl stop stranger
 }
+
+logged_kills() { on 1 "sed -n '/killed a process/p' /opt/masterd/log/*"; }
