@@ -22,7 +22,8 @@ start_both() { first start-cluster --wait=180 && second start-cluster --wait=180
 stop_both() { second stop-cluster && first stop-cluster && on 1 rm -rf /srv/saved && on 2 rm -rf /srv/saved; } >/dev/null
 has_everything() {
   [[ "$(second state get entry)" == kept ]]
-  wait_for 60 on 1 grep -qx saved /srv/saved/file
+  # Only the leader restores the file, and either host can win the election.
+  wait_for 60 on "$(first leader | grep -Po 'host\K\d')" grep -qx saved /srv/saved/file
   on 2 'cd /opt/masterd/conf && grep -qx "env.log.max: 3" flink-conf.yaml && grep -qx snapCount=5000 zoo.cfg'
 }
 
