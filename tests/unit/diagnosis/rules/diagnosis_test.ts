@@ -15,7 +15,8 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import { led } from "../../../support/examples/past_leaderships.ts";
-import { ALONE, BLIND, SITUATIONS, STALE, withReplicas } from "./situations.ts";
+import { ALONE, STALE, withReplicas } from "../../../support/examples/replicas.ts";
+import { BLIND, SITUATIONS } from "./situations.ts";
 
 /** Returns the names of all findings, and the message and advice of the first one. */
 function found(more: Partial<ClusterSnapshot>) {

@@ -17,7 +17,7 @@ import {
   withStandby,
 } from "../../../support/examples/snapshots.ts";
 import type { ConfigurationReport } from "../../../../src/api/configuration_report.ts";
-import type { DrbdStatus } from "../../../../src/supervisor/drbd/status.ts";
+import { ALONE, replica, STALE, withReplicas } from "../../../support/examples/replicas.ts";
 
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
@@ -46,29 +46,6 @@ function reconnectingTo(mode: "leader" | "follower", zxid: string): Partial<Clus
     ...withStandby({ connection: "suspended", lastZxid: "0x20" }),
     servers: [{ name: "z:2181", state: { kind: "serving", mode, zxid } }],
   };
-}
-
-const IN_SYNC: DrbdStatus = {
-  ...{ resource: "r0", role: "Secondary", peerRole: "Primary", connection: "Connected" },
-  ...{ disk: "UpToDate", peerDisk: "UpToDate", isCurrent: true, survivesPeer: true },
-};
-export const ALONE = { connection: "WFConnection", peerRole: "Unknown", peerDisk: "DUnknown" };
-export const STALE = { isCurrent: false, survivesPeer: false, problem: "it is behind" };
-
-function replica(drbd: Partial<DrbdStatus>): ReturnType<typeof reports> {
-  const barred = drbd.problem &&
-    { cannotLead: drbd.problem, fitness: { kind: "barred", code: "replica" } as const };
-  return reports({ status: { drbd: { ...IN_SYNC, ...drbd }, ...barred } });
-}
-
-export function withReplicas(
-  leader: Partial<DrbdStatus>,
-  standby: Partial<DrbdStatus>,
-): Partial<ClusterSnapshot> {
-  const drbd = { ...IN_SYNC, role: "Primary", peerRole: "Secondary", ...leader };
-  const answer = LEADER.answer as ReturnType<typeof reports>;
-  const first = { ...LEADER, answer: { ...answer, status: { ...answer.status, drbd } } };
-  return { masters: [first, master("b:8081", replica(standby))] };
 }
 
 /** Snapshots with exactly one finding, and its sentence. */

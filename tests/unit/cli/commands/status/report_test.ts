@@ -18,7 +18,7 @@ import {
   silent,
   vacant,
 } from "../../../../support/examples/snapshots.ts";
-import { ALONE, STALE, withReplicas } from "../../../diagnosis/rules/situations.ts";
+import { ALONE, STALE, withReplicas } from "../../../../support/examples/replicas.ts";
 
 function status(more: Partial<ClusterSnapshot> = {}): ClusterStatus {
   return statusOf(cluster(more));
