@@ -44,4 +44,6 @@ partition() {
   disconnect "${leader}"
   await_takeover
   connect "${leader}"
+  # A lookup of its address that began during the partition can still fail.
+  await_boot "${leader}"
 }
