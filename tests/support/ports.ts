@@ -2,8 +2,9 @@
 import { until } from "./until.ts";
 
 // Below 32768 on purpose: the kernel gives higher ports to clients, and a client could take the
-// port of a server while it restarts.
-const FIRST = 10_000;
+// port of a server while it restarts. Above 10080, which `fetch` and browsers refuse to use (Fetch
+// Standard, "Port blocking").
+const FIRST = 10_240;
 const BLOCK_LENGTH = 256;
 const BLOCK_COUNT = 88;
 // Socket number, address, port in hexadecimal digits, peer, and a state other than TIME_WAIT, in

@@ -7,7 +7,7 @@ const { freePorts: otherPorts } = await import(other) as { freePorts: typeof fre
 
 Deno.test("freePort() returns a port that can be bound, outside the clients' range", () => {
   const port = freePort();
-  assert.ok(port >= 10_000 && port < 32_768, `${port}`);
+  assert.ok(port > 10_080 && port < 32_768, `${port}`);
   Deno.listen({ hostname: "127.0.0.1", port }).close();
 });
 
