@@ -6,6 +6,8 @@ import { until } from "../../tests/support/until.ts";
 import type { Candidate, Implementation } from "./candidate.ts";
 
 const PYTHON = "/usr/bin/python3";
+/** Shorter than the limit of `within`, whose error has no details. */
+const READY_LIMIT_MS = 50_000;
 
 export interface ElectionOptions {
   address: string;
@@ -58,7 +60,7 @@ export async function masterdElection(
       running.push(master);
       return {
         elected,
-        joined: until(() => isReady(webuiPort), Boolean).then(() => {}),
+        joined: untilReady(master, webuiPort),
         crash: () => crash(master),
         printed: async (text) => (await master.waitForLine((line) => line.includes(text))).atMs,
         async switchOver() {
@@ -135,10 +137,15 @@ async function crash(process: TestProcess): Promise<number> {
   return atMs;
 }
 
-async function isReady(webuiPort: number): Promise<boolean> {
-  const response = await fetch(`http://127.0.0.1:${webuiPort}/ready`);
-  await response.body?.cancel();
-  return response.ok;
+async function untilReady(master: TestProcess, webuiPort: number): Promise<void> {
+  const url = `http://127.0.0.1:${webuiPort}/ready`;
+  try {
+    await until(async () => await (await fetch(url)).json(), ({ ready }) => ready, {
+      limitMs: READY_LIMIT_MS,
+    });
+  } catch (cause) {
+    throw new Error(`${url} did not report a ready master; its output:\n${master.text}`, { cause });
+  }
 }
 
 async function writeConfiguration(
