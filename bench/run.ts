@@ -85,7 +85,9 @@ async function main(): Promise<void> {
   if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
   if (Deno.args[0] === "lost-host") return await printLostHost(Deno.args.slice(1));
   if (Deno.args[0] === "footprint") return await printFootprint(Deno.args.slice(1));
-  if (Deno.args[0] === "workers") return await printWorkers(Deno.env.get("MASTERD_BIN") ?? BINARY);
+  if (Deno.args[0] === "workers") {
+    return await printWorkers(Deno.env.get("MASTERD_BIN") ?? BINARY, Deno.args.slice(1));
+  }
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage(Deno.args.slice(1));
   if (Deno.args.includes("cluster")) return await printClusterStarts(BINARY);

@@ -1,4 +1,4 @@
-/** A leader with as many workers as it accepts. They are clients in this process, with the default intervals. */
+/** A leader with many workers. They are clients in this process, with the default intervals. */
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../src/api/status.ts";
@@ -12,7 +12,12 @@ const INTERVAL_MS = 10_000;
 /** Together longer than the timeout after which the leader removes a worker. */
 const HEARTBEATS = 6;
 
-export async function printWorkers(program: string): Promise<void> {
+/** By default, with as many workers as a leader accepts. */
+export async function printWorkers(program: string, [number]: readonly string[]): Promise<void> {
+  const count = Number(number ?? MAX_WORKERS);
+  if (!Number.isInteger(count) || count < 1 || count > MAX_WORKERS) {
+    throw new Error(`Usage: tools/bench.sh workers [NUMBER], from 1 to ${MAX_WORKERS}`);
+  }
   await using server = await ZooKeeperServer.start();
   await using resources = new AsyncDisposableStack();
   const directory = await Deno.makeTempDir({ prefix: "masterd_bench_" });
@@ -27,12 +32,12 @@ export async function printWorkers(program: string): Promise<void> {
   });
   const before = await statusOf(master);
   const [startMs, startCpuMs] = [performance.now(), await master.cpuMs()];
-  const workers = Array.from({ length: MAX_WORKERS }, (_, index) => runWorker(index, before));
+  const workers = Array.from({ length: count }, (_, index) => runWorker(index, count, before));
   const tookMs = (await Promise.all(workers)).flat();
   const cpuShare = (await master.cpuMs() - startCpuMs) / (performance.now() - startMs);
-  assert.equal((await statusOf(master)).workers.length, MAX_WORKERS);
+  assert.equal((await statusOf(master)).workers.length, count);
   console.log(
-    `${MAX_WORKERS} workers, ${tookMs.length} heartbeats: p99 ${
+    `${count} workers, ${tookMs.length} heartbeats: p99 ${
       percentile(tookMs, 0.99).toFixed(0)
     } ms; leader: ${(100 * cpuShare).toFixed(0)} % of a core, at most ${
       (await master.memory()).peakMegabytes.toFixed(0)
@@ -41,14 +46,18 @@ export async function printWorkers(program: string): Promise<void> {
 }
 
 /** Returns the duration of each heartbeat, and throws if the leader refuses one. */
-async function runWorker(index: number, { node, leader }: NodeStatus): Promise<number[]> {
+async function runWorker(
+  index: number,
+  count: number,
+  { node, leader }: NodeStatus,
+): Promise<number[]> {
   const client = new LeaderClient({ host: "localhost", rpcPort: node.rpcPort! }, {
     worker: { workerId: crypto.randomUUID(), host: `worker${index}.example.com`, pid: 1 },
     token: () => TOKEN,
     leaderSessionId: leader!.leaderSessionId,
   });
   const limits = { timeoutMs: INTERVAL_MS, signal: new AbortController().signal };
-  await sleep(index / MAX_WORKERS * INTERVAL_MS);
+  await sleep(index / count * INTERVAL_MS);
   const registered = { kind: "registered", heartbeatIntervalMs: INTERVAL_MS };
   assert.deepEqual(await client.register(limits), registered);
   const tookMs: number[] = [];
