@@ -22,6 +22,13 @@ const ASYNCHRONOUS_CLOSE = [
   ["leader.closeSocketAsync", "true"],
   ["learner.closeSocketAsync", "true"],
 ] as const;
+/**
+ * A late vote can make a server follow the leader that has just been lost. While it tries to connect, by default for
+ * `initLimit`, it is missing from the next election.
+ */
+const CONNECT_LIMIT = "connectToLearnerMasterLimit";
+/** Long enough for a repeated SYN with the default ticks of `init`: a live leader would wait for a server that gave up. */
+const CONNECT_SYNC_LIMITS = 2;
 /** TLS needs Netty, whose buffer pools take 8 MB for each of its threads, of which it starts two per core. */
 const NETTY_OPTIONS = [
   "-Dio.netty.allocator.type=unpooled",
@@ -48,12 +55,16 @@ export function completeZooCfg(
   const { peerId, dataDir, dataLogDir } = options;
   const { settings, servers, clientAddress } = zooCfg;
   const peer = findZooServer(zooCfg, peerId);
+  const initLimit = settings.get("initLimit") ?? DEFAULT_INIT_LIMIT;
+  const syncLimit = settings.get("syncLimit") ?? DEFAULT_SYNC_LIMIT;
+  const connectLimit = CONNECT_SYNC_LIMITS * Number(syncLimit);
   const wanted = new Map<string, string | undefined>([
     ...isEnabled(zooCfg, "sslQuorum") ? ASYNCHRONOUS_CLOSE : [],
+    [CONNECT_LIMIT, connectLimit < Number(initLimit) ? String(connectLimit) : undefined],
     ...settings,
     ["tickTime", String(zooCfg.tickTimeMs)],
-    ["initLimit", settings.get("initLimit") ?? DEFAULT_INIT_LIMIT],
-    ["syncLimit", settings.get("syncLimit") ?? DEFAULT_SYNC_LIMIT],
+    ["initLimit", initLimit],
+    ["syncLimit", syncLimit],
     ["dataDir", dataDir],
     ...servers.map((
       server,

@@ -28,6 +28,13 @@ Deno.test("completeZooCfg() keeps existing lines and adds missing ones", () => {
   );
 });
 
+Deno.test("completeZooCfg() limits the wait for an elected leader, unless the user has", () => {
+  const limit = (text: string) => settingsOf(`server.1=h\n${text}`).connectToLearnerMasterLimit;
+  assert.equal(limit("initLimit=80\nsyncLimit=4\n"), "8");
+  assert.equal(limit("initLimit=80\nsyncLimit=4\nconnectToLearnerMasterLimit=30\n"), "30");
+  assert.equal(limit("initLimit=6\nsyncLimit=4\n"), undefined);
+});
+
 Deno.test("completeZooCfg() replaces the data directory", () => {
   const text = "tickTime=1000\ndataDir=\\\n  state/zk\ninitLimit=1\nsyncLimit=1\nclientPort=1\n";
   assert.equal(
