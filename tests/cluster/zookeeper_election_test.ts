@@ -1,3 +1,7 @@
+/**
+ * Elections of Apache ZooKeeper whose winner never gets its followers. Late votes cause that too, but not on demand.
+ * @module
+ */
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -5,45 +9,58 @@ import { until } from "../support/until.ts";
 import { InitCluster } from "./hosts/cluster.ts";
 import { run } from "./systems.ts";
 
-/** Less than the 20 s of `initLimit`, for which ZooKeeper tries to connect by default. */
-const ATTEMPT_LIMIT_MS = 15_000;
-const IS_READY = "curl --noproxy '*' -fsm 2 localhost:8081/ready";
+/** Ten minutes, so that a wait for `initLimit` fails the test, and a busy machine does not. */
+const LONG_INIT_LIMIT = "sed -i 's/^initLimit=.*/initLimit=2400/' conf/zoo.cfg";
+/** Less than the two minutes after which the kernel gives up a connection attempt. */
+const RECOVERY = { limitMs: 60_000 };
+const SERVES = "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
 
-// A late vote can also make a server follow a leader that is already lost, but not on demand.
-Deno.test(
-  `the command returns soon if ZooKeeper elects a leader whose host is then lost${whyNot}`,
-  { ignore: !rights },
-  async () => {
-    await using network = await Network.start({ hosts: 3 });
-    const cluster = await InitCluster.start(network, {
-      program: Deno.env.get("MASTERD_TEST_BINARY"),
-      initOptions: ["--no-workers"],
-    });
-    const { hosts } = cluster;
-    await cluster.whole();
-    for (const host of hosts) await muteLeaderPort(host, "add");
-    const [attempt] = await until(() => attempts(hosts), ({ length }) => length > 0);
-    const elected = hosts.find(({ addresses }) => attempt!.endsWith(`${addresses[0]}:2888`))!;
-    await elected.isolate();
-    const others = hosts.filter((host) => host !== elected);
-    for (const host of others) await muteLeaderPort(host, "del");
+Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, async (test) => {
+  await using network = await Network.start({ hosts: 3 });
+  const cluster = await InitCluster.start(network, {
+    program: Deno.env.get("MASTERD_TEST_BINARY"),
+    initOptions: ["--no-workers"],
+    beforeStart: LONG_INIT_LIMIT,
+  });
+  const { hosts } = cluster;
+  await cluster.whole();
+  await muteLeaderPorts(hosts, "add");
+  const attempt = await nextAttempt(hosts);
+  const lost = hosts.find(({ addresses }) => attempt.endsWith(`${addresses[0]}:2888`))!;
+  const others = hosts.filter((host) => host !== lost);
+  async function recovers(): Promise<void> {
+    await muteLeaderPorts(others, "del");
+    await until(() => Promise.all(others.map((host) => run(host, SERVES))), Boolean, RECOVERY);
+    await cluster.leader(lost);
+  }
 
-    await until(() => attempts(hosts), (current) => !current.includes(attempt!), {
-      limitMs: ATTEMPT_LIMIT_MS,
-    });
-    await until(() => Promise.all(others.map((host) => run(host, IS_READY))), Boolean);
-    await cluster.leader(elected);
-  },
-);
+  await test.step("if the winner's host is lost", async () => {
+    await lost.isolate();
+    await recovers();
+  });
+
+  await test.step("if the winner's only follower has given up", async () => {
+    await muteLeaderPorts(others, "add");
+    const attempt = await nextAttempt(others);
+    await until(() => attempts(others), (current) => !current.includes(attempt));
+    await recovers();
+  });
+});
 
 /** Votes still arrive, but no follower can connect. */
-function muteLeaderPort(host: Host, verb: "add" | "del"): Promise<void> {
-  return host.root("ip", "rule", verb, ..."ipproto tcp sport 2888 blackhole".split(" "));
+async function muteLeaderPorts(hosts: readonly Host[], verb: "add" | "del"): Promise<void> {
+  for (const host of hosts) {
+    await host.root("ip", "rule", verb, ..."ipproto tcp sport 2888 blackhole".split(" "));
+  }
+}
+
+async function nextAttempt(hosts: readonly Host[]): Promise<string> {
+  return (await until(() => attempts(hosts), ({ length }) => length > 0))[0]!;
 }
 
 /** The unanswered connections of followers, each as its two addresses. */
 async function attempts(hosts: readonly Host[]): Promise<string[]> {
   const lists = hosts.map((host) => run(host, "ss -Htn state syn-sent dport = :2888"));
   const lines = (await Promise.all(lists)).flatMap((list) => list.split("\n")).filter(Boolean);
-  return lines.map((line) => line.replaceAll("]", "").trim().split(/\s+/).slice(-2).join(" "));
+  return lines.map((line) => line.replace(/[[\]]/g, "").trim().split(/\s+/).slice(-2).join(" "));
 }

@@ -22,13 +22,6 @@ const ASYNCHRONOUS_CLOSE = [
   ["leader.closeSocketAsync", "true"],
   ["learner.closeSocketAsync", "true"],
 ] as const;
-/**
- * A late vote can make a server follow the leader that has just been lost. While it tries to connect, by default for
- * `initLimit`, it is missing from the next election.
- */
-const CONNECT_LIMIT = "connectToLearnerMasterLimit";
-/** Long enough for a repeated SYN with the default ticks of `init`: a live leader would wait for a server that gave up. */
-const CONNECT_SYNC_LIMITS = 2;
 /** TLS needs Netty, whose buffer pools take 8 MB for each of its threads, of which it starts two per core. */
 const NETTY_OPTIONS = [
   "-Dio.netty.allocator.type=unpooled",
@@ -57,10 +50,9 @@ export function completeZooCfg(
   const peer = findZooServer(zooCfg, peerId);
   const initLimit = settings.get("initLimit") ?? DEFAULT_INIT_LIMIT;
   const syncLimit = settings.get("syncLimit") ?? DEFAULT_SYNC_LIMIT;
-  const connectLimit = CONNECT_SYNC_LIMITS * Number(syncLimit);
   const wanted = new Map<string, string | undefined>([
     ...isEnabled(zooCfg, "sslQuorum") ? ASYNCHRONOUS_CLOSE : [],
-    [CONNECT_LIMIT, connectLimit < Number(initLimit) ? String(connectLimit) : undefined],
+    ...electionLimits(zooCfg.tickTimeMs, Number(initLimit), Number(syncLimit)),
     ...settings,
     ["tickTime", String(zooCfg.tickTimeMs)],
     ["initLimit", initLimit],
@@ -80,6 +72,22 @@ export function completeZooCfg(
   const whitelist = settings.get(WHITELIST);
   if (whitelist !== undefined) wanted.set(WHITELIST, withSrvr(whitelist));
   return replaceSettings(zooCfg.text, wanted);
+}
+
+/**
+ * Late votes can elect a leader that is already lost, or one whose voter follows another. By default, such a server is
+ * missing from the next election for `initLimit`, which must be long enough to copy a snapshot.
+ */
+function electionLimits(tickMs: number, initLimit: number, syncLimit: number): [string, string][] {
+  // With the default ticks of init, this allows for one lost SYN.
+  const connectLimit = 2 * syncLimit;
+  if (connectLimit >= initLimit) return [];
+  return [
+    ["connectToLearnerMasterLimit", String(connectLimit)],
+    // After this time, a leader without a quorum gives up when one of its voters votes again. It is
+    // the shorter limit, so that the first vote of a follower that has given up counts.
+    ["leader.maxTimeToWaitForEpoch", String(syncLimit * tickMs)],
+  ];
 }
 
 /** The settings that the server needs as options of Java. */

@@ -24,6 +24,8 @@ export interface ClusterOptions {
   /** A Perl program instead of the recorder, which `observe` needs. */
   command?: readonly string[];
   initOptions?: readonly string[];
+  /** A shell command that runs in the installation, between `init` and the start. */
+  beforeStart?: string;
 }
 
 /** What happened to the command and the virtual IP address. */
@@ -66,6 +68,7 @@ export class InitCluster {
       ...initOptions,
     ];
     await cluster.operate(`./masterd init ${words.map(quoted).join(" ")}`);
+    if (options.beforeStart !== undefined) await cluster.operate(options.beforeStart);
     await cluster.operate("bin/start-cluster.sh --wait=120 >&2");
     if (options.hasVirtualIp) {
       cluster.#witnesses = hosts.map((host) => startScript(host, "witness.ts", VIRTUAL_IP));

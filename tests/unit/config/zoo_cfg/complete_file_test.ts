@@ -28,11 +28,15 @@ Deno.test("completeZooCfg() keeps existing lines and adds missing ones", () => {
   );
 });
 
-Deno.test("completeZooCfg() limits the wait for an elected leader, unless the user has", () => {
-  const limit = (text: string) => settingsOf(`server.1=h\n${text}`).connectToLearnerMasterLimit;
-  assert.equal(limit("initLimit=80\nsyncLimit=4\n"), "8");
-  assert.equal(limit("initLimit=80\nsyncLimit=4\nconnectToLearnerMasterLimit=30\n"), "30");
-  assert.equal(limit("initLimit=6\nsyncLimit=4\n"), undefined);
+Deno.test("completeZooCfg() limits the waits after an election, unless the user has", () => {
+  const limits = (text: string) => {
+    const settings = settingsOf(`server.1=h\ntickTime=250\nsyncLimit=4\n${text}`);
+    return [settings.connectToLearnerMasterLimit, settings["leader.maxTimeToWaitForEpoch"]];
+  };
+  assert.deepEqual(limits("initLimit=80\n"), ["8", "1000"]);
+  assert.deepEqual(limits("initLimit=80\nconnectToLearnerMasterLimit=30\n"), ["30", "1000"]);
+  assert.deepEqual(limits("initLimit=80\nleader.maxTimeToWaitForEpoch=-1\n"), ["8", "-1"]);
+  assert.deepEqual(limits("initLimit=8\n"), [undefined, undefined]);
 });
 
 Deno.test("completeZooCfg() replaces the data directory", () => {
