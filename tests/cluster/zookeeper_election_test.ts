@@ -11,7 +11,7 @@ import { run } from "./systems.ts";
 
 /** Ten minutes, so that a wait for `initLimit` fails the test, and a busy machine does not. */
 const LONG_INIT_LIMIT = "sed -i 's/^initLimit=.*/initLimit=2400/' conf/zoo.cfg";
-/** Less than the two minutes after which the kernel gives up a connection attempt. */
+/** Less than the time after which the kernel gives up a connection attempt. */
 const RECOVERY = { limitMs: 60_000 };
 const SERVES = "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
 
