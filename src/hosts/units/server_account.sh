@@ -7,7 +7,9 @@ PATH=$PATH:/usr/sbin:/sbin
 getent group "$user" >/dev/null || groupadd --system "$user" || exit
 getent passwd "$user" >/dev/null ||
   useradd --system --gid "$user" --no-create-home --home-dir /nonexistent --shell /usr/sbin/nologin "$user" || exit
-may_use() { setpriv --reuid "$user" --regid "$user" --init-groups test -x "$1"; }
+# The external `test` of the Rust coreutils ignores further groups.
+# shellcheck disable=SC2016
+may_use() { setpriv --reuid "$user" --regid "$user" --init-groups sh -c 'test -x "$0"' "$1"; }
 # With a group, the directory stays closed to all others.
 admit() {
   case $(stat -c '%G %A' -- "$1") in

@@ -55,7 +55,11 @@ export async function requirePrivileges(user: CommandUser): Promise<void> {
 
 /** Whether the user can open its own files in this directory. */
 export function mayEnter(user: CommandUser, directory: string): Promise<boolean> {
-  return outputOf([...asUser(user), "test", "-x", directory]).then(() => true, () => false);
+  // The external `test` of the Rust coreutils ignores further groups.
+  return outputOf([...asUser(user), "sh", "-c", 'test -x "$0"', directory]).then(
+    () => true,
+    () => false,
+  );
 }
 
 /** A command prefix that changes the user. Ambient capabilities end with the inheritable ones. */
