@@ -82,3 +82,16 @@ test(
     await succeed(network.host(2), "grep COPIES bin/deploy-cluster.sh; ./masterd leader");
   },
 );
+
+test("--secure works with a host name that Java rejects in a handshake", 1, async (network) => {
+  const host = network.host(1);
+  await Deno.writeTextFile(host.path("/etc/hosts"), `${host.addresses[0]} db_1\n`, {
+    append: true,
+  });
+  await succeed(
+    host,
+    `./masterd init db_1:8081 --secure --no-workers --failover-time 30s --command 'sleep 600'
+    MASTERD_START_TIMEOUT=120 ./masterd start-cluster --wait=120`,
+  );
+  assert.match((await succeed(host, "./masterd leader")).join(), /db_1/);
+});

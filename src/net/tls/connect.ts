@@ -19,6 +19,8 @@ export interface TlsServerAddress {
   port: number;
   /** The name that the certificate must have. */
   serverName: string;
+  /** Whether to leave that name out of the handshake. A connection without settings always sends it. */
+  omitsName?: boolean;
 }
 
 export interface TlsClientSettings extends TlsFiles, Pick<PeerRules, "fingerprint"> {
@@ -95,7 +97,7 @@ async function connectWithDeno(
 // `rejectUnauthorized: false` with a comparison of fingerprints is no alternative for self-signed
 // certificates: Deno 2.6 then accepts a server that has only a copy of the certificate, without its key.
 async function connectWithNode(
-  { address, port, serverName }: TlsServerAddress,
+  { address, port, serverName, omitsName }: TlsServerAddress,
   options: ConnectOptions,
 ): Promise<ByteSocket> {
   const { fingerprint, verifiesHostName = true, signal } = options;
@@ -109,7 +111,7 @@ async function connectWithNode(
     socket: transport?.stream,
     host: address,
     port,
-    servername: isIPv4(serverName) || isIPv6(serverName) ? undefined : serverName,
+    servername: omitsName || isIPv4(serverName) || isIPv6(serverName) ? undefined : serverName,
     ...credentials,
     rejectUnauthorized: true,
     // verifyPeer checks the name.

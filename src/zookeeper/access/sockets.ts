@@ -24,6 +24,9 @@ const PROBE_INTERVAL_MS = 5000;
 /** Probes of such a server would only delay the attempt at the next one. */
 const UNREACHABLE = /ConnectionRefused|UNREACH/i;
 
+/** Java ends a handshake with another name, such as db_1. With the shared key, a name selects and proves nothing. */
+const JAVA_SERVER_NAME = /^(?:(?!-)[a-z\d-]{1,63}(?<!-)(?:\.(?!$)|$))+$/i;
+
 const PLAIN_PORT = "this port does not use TLS: write the secureClientPort into the quorum, " +
   "or set masterd.zookeeper.tls.enabled: false";
 const OPEN_PORT = "it runs without a key: use masterd secure in the installation that runs it, " +
@@ -109,7 +112,8 @@ async function open(target: Target, tls: TlsClientSettings | undefined): Promise
   if (tls === undefined) return await openTcpSocket(...target);
   const [{ hostname: address, port }, { serverName, signal }] = target;
   const { connectTls } = await import("../../net/tls/connect.ts");
-  return await connectTls({ address, port, serverName }, {
+  const omitsName = sharedKeyOf(tls) !== undefined || !JAVA_SERVER_NAME.test(serverName);
+  return await connectTls({ address, port, serverName, omitsName }, {
     ...tls,
     openTcp: connectTcpEagerly,
     signal,
