@@ -4,9 +4,14 @@ set -euo pipefail
 # shellcheck source=tests/vm/fenced_master.sh
 source tests/vm/fenced_master.sh
 
+# The driver is blacklisted, as on Ubuntu. After the first boot, only the unit of the manual loads it.
 boot_with_device() {
   boot 1 -device i6300esb
-  on 1 modprobe i6300esb
+  if ! on 1 test -e /etc/modprobe.d/watchdog.conf; then
+    on 1 "set -e; echo blacklist i6300esb >/etc/modprobe.d/watchdog.conf
+$(sed -n 's/softdog/i6300esb/; /^cat .*watchdog-driver/,/^systemctl/p' docs/watchdog.md); sync"
+  fi
+  on 1 test -c /dev/watchdog
 }
 
 device_is() { [[ "$(on 1 cat /sys/class/watchdog/watchdog0/state)" == "$1" ]]; }
