@@ -37,7 +37,7 @@ install() { # PACKAGE SHA256 FILE
 }
 
 main() {
-  local architecture version="${2:-${SUPPORTED}}" file
+  local architecture version="${2:-${SUPPORTED}}" file alternative=
   case "${1:-${HOSTTYPE}}" in
     --version) echo "${SUPPORTED}" && return ;;
     x86_64) architecture=x64 ;;
@@ -48,8 +48,9 @@ main() {
   if [[ ! -x "${file}" ]]; then
     local checksum="${SHA256[${version}-${architecture}]:-}"
     [[ -n "${checksum}" ]] || fail "no checksum for Deno ${version} on ${architecture}"
-    command -v npm >/dev/null ||
-      fail "npm is missing: install it (apt-get install npm), or put Deno ${version} on PATH"
+    # Only deno.sh, which passes no arguments, looks there.
+    (($# > 0)) || alternative=", or put Deno ${version} on PATH"
+    command -v npm >/dev/null || fail "npm is missing: install it (apt-get install npm)${alternative}"
     mkdir -p "${root}/.tools"
     (install "@deno/linux-${architecture}-glibc@${version}" "${checksum}" "${file}") 9>"${root}/.tools/.lock"
   fi

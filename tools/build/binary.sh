@@ -38,7 +38,7 @@ choose_base() { # MACHINE
   DENORT_BIN="$("${tools}/build/denort.sh" "$1")" || status=$?
   if ((status == 0)); then
     base="official denort"
-    compiler="$("${tools}/runtime.sh")"
+    compiler="$(MASTERD_DENO='' "${deno}" --path)"
   elif ((status != EXIT_UNAVAILABLE)); then
     exit "${status}"
   elif [[ "$1 ${HOSTTYPE}" == "x86_64 x86_64" ]]; then

@@ -40,13 +40,13 @@ class Clone implements AsyncDisposable {
     return new TextDecoder().decode((await this.call("deno.sh", args)).stdout).trim();
   }
 
-  call(script: string, args: string[]): Promise<Deno.CommandOutput> {
+  call(script: string, args: string[], path = ":/usr/bin:/bin"): Promise<Deno.CommandOutput> {
     const { directory } = this;
     return new Deno.Command(`${directory}/tools/${script}`, {
       args,
       clearEnv: true,
       env: {
-        PATH: `${directory}/bin:/usr/bin:/bin`,
+        PATH: `${directory}/bin${path}`,
         CLONE: directory,
         DENORT_MIRROR: `${directory}/mirror/`,
       },
@@ -109,3 +109,16 @@ Deno.test("denort.sh distinguishes an unavailable, a damaged and a valid base", 
   await clone.write(archive, "base");
   assert.equal(await exitCode(), 0);
 });
+
+for (const [missing, present] of [["curl", "unzip"], ["unzip", "curl"]]) {
+  Deno.test(`denort.sh names a missing ${missing}, and does not call the base unavailable`, async () => {
+    await using clone = await Clone.create("1.0.0");
+    await clone.write(`bin/${present}`, "true");
+    for (const name of "bash readlink dirname mkdir mktemp rm cut sort uniq".split(" ")) {
+      await Deno.symlink(`/usr/bin/${name}`, `${clone.directory}/bin/${name}`);
+    }
+    const { code, stderr } = await clone.call("build/denort.sh", ["x86_64"], "");
+    assert.equal(code, 1);
+    assert.match(new TextDecoder().decode(stderr), new RegExp(`apt-get install .* ${missing}\n`));
+  });
+}
