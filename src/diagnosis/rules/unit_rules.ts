@@ -12,7 +12,7 @@ export const UNIT_OUTDATED: Rule = rule({
     `The daemon unit of ${listed(masters.map(({ name }) => name))} has outdated settings: ` +
     "if the master hangs, the watchdog may leave its command running",
   advice: () =>
-    "Run `masterd install-units`. In a copied unit or a drop-in file, set " +
+    "Run `masterd install-units`. In a copied unit or a drop-in file, keep the ExecStartPost= of the current template, set " +
     `${listed(["KillMode=mixed", ...WATCHDOG_SETTINGS])}, and restart the master`,
 });
 

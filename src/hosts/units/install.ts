@@ -252,7 +252,7 @@ async function writeUnits(
       workers,
       unit: unit.name,
     }];
-    const releaseText = needs.releaseUnit ? releaseUnitText(needs, own) : undefined;
+    const releaseText = needs.hasReleaseUnit ? releaseUnitText(needs, own) : undefined;
     return { ...unit, text: unitText(needs, own), releaseText };
   });
   const changed = units.filter(({ name, text, releaseText }) =>

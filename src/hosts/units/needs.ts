@@ -66,7 +66,7 @@ export async function unitNeeds(
         ...port === undefined ? [] : ["--host", host.name, "--webui-port", `${port}`],
       ],
       ...configuredNeeds(configuration, { zooCfg, webPort: port }),
-      releaseUnit: releaseUnitKind(configuration),
+      hasReleaseUnit: needsReleaseUnit(configuration),
       ...drbd && { after: drbdUnit(drbd, "service") },
       commandUser: jobmanager.command?.user,
       ...masterPaths(configuration),
@@ -101,12 +101,10 @@ export async function masterNeeds(
   });
 }
 
-function releaseUnitKind(
+function needsReleaseUnit(
   { highAvailability: { mode }, jobmanager: { command }, watchdog }: Configuration,
-): UnitNeeds["releaseUnit"] {
-  if (mode.kind !== "zookeeper") return undefined;
-  if (command?.units) return "if-frozen";
-  return command?.afterStop || watchdog ? undefined : "always";
+): boolean {
+  return mode.kind === "zookeeper" && !command?.units && !command?.afterStop && !watchdog;
 }
 
 /** Undefined if the cluster has no servers of its own. */

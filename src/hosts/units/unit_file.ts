@@ -8,11 +8,13 @@ import {
 } from "../../base/exit_codes.ts";
 import { HIGHEST_NICE, NICE_VARIABLE } from "../../os/priority.ts";
 import { BOOT_TARGETS, type Scope } from "../../os/systemd/boot.ts";
-import { WATCHDOG_SETTINGS } from "../../os/systemd/watchdog_settings.ts";
+import { THAW_MARK, WATCHDOG_SETTINGS } from "../../os/systemd/watchdog_settings.ts";
 import { DAEMON_COMMANDS } from "../daemons/discovery.ts";
 import { type DaemonKind, type DaemonSettings, logFileOf } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
 import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
+import { withoutComments } from "../../supervisor/launch/shell.ts";
+import thaw from "./thaw.sh" with { type: "text" };
 
 /** What a daemon needs from its unit. */
 export interface UnitNeeds {
@@ -39,8 +41,8 @@ export interface UnitNeeds {
   readonly stopsFirst?: boolean;
   /** A unit that must start before it, and stop after it. */
   readonly after?: string;
-  /** When a second unit, which waits beside it, closes its session after a crash. */
-  readonly releaseUnit?: "always" | "if-frozen";
+  /** Whether a second unit, which waits beside it, closes its session after a crash. */
+  readonly hasReleaseUnit?: boolean;
   /** Whether it gets a unit only if masterd already runs it. */
   readonly isOptional?: boolean;
 }
@@ -106,7 +108,7 @@ export function unitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }):
     kind !== "zookeeper" && `After=${["zookeeper.service", ...servers].join(" ")}`,
     needs.after && `After=${needs.after}`,
     needs.stopsFirst && workers.map((unit) => `After=${unit}`),
-    needs.releaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
+    needs.hasReleaseUnit && `Wants=${releaseUnitOf(setup.unit)}`,
     machine && `ConditionHost=${machine}`,
     // The units remain after a removal without purge.
     setup.package?.kind === "system" && `ConditionPathExists=${escaped(program)}`,
@@ -135,20 +137,17 @@ const RELEASE_OUTCOMES = [
   EXIT_STILL_HELD,
 ];
 
-/**
- * systemd's watchdog kills a master whose cgroup is frozen, but ExecStopPost= then starts frozen, too, and nothing would
- * end the units of the program. A shell waits for that case, with a hundredth of masterd's memory.
- */
-const RELEASE_IF_FROZEN = [
-  'cgroup=$(systemctl show --value -p ControlGroup "$1")',
-  'flock --shared 0 <"$2"',
-  'grep -qsx 1 "/sys/fs/cgroup$cgroup/cgroup.freeze" "/sys/fs/cgroup/unified$cgroup/cgroup.freeze" || exit 0',
-  'exec "$0" release --session-file "$2"',
-].join("; ");
+/** The script is part of the unit, because root must not run a file that another user may own. */
+export function thawLine(scope: Scope): string {
+  const script = withoutComments(thaw).trim().replace(/(?:(then|do)| \\)\n */g, "$1 ")
+    .replace(/\n */g, "; ");
+  const shell = commandLine(["PATH=/usr/bin:/bin", "bash", "--norc", "-c", script, THAW_MARK]);
+  return `ExecStartPost=-+/usr/bin/env -i XDG_RUNTIME_DIR=%t ${shell} --${scope} %n`;
+}
 
 /**
  * When a daemon dies, systemd kills all processes of its unit, so only one outside it can close the session without
- * first having to start. Unless the cgroup is frozen, ExecStopPost= does the same later.
+ * first having to start. ExecStopPost= does the same later.
  */
 export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: string }): string {
   const { unit, scope, program, environmentFile } = setup;
@@ -164,13 +163,7 @@ export function releaseUnitText(needs: UnitNeeds, setup: UnitSetup & { unit: str
     `ConditionPathExists=${runtimeDir}/session`,
     "\n[Service]",
     `EnvironmentFile=-${escaped(environmentFile)}`,
-    needs.releaseUnit === "if-frozen"
-      ? `ExecStart=${
-        commandLine(["sh", "-c", RELEASE_IF_FROZEN, program, unit])
-      } ${runtimeDir}/session`
-      : `ExecStart=${
-        commandLine([program, "release", "--wait"])
-      } --session-file ${runtimeDir}/session`,
+    `ExecStart=${commandLine([program, "release", "--wait"])} --session-file ${runtimeDir}/session`,
     [`SuccessExitStatus=${RELEASE_OUTCOMES.join(" ")}`, "Restart=on-abnormal", "RestartSec=1s"],
     // A restart of the master waits for this.
     "TimeoutStopSec=500ms",
@@ -239,6 +232,7 @@ function processLines({ kind, name, command, watchdogMs }: UnitNeeds, setup: Uni
       "TimeoutStartSec=5min",
       `WatchdogSec=${watchdogMs}ms`,
       ...WATCHDOG_SETTINGS,
+      ...kind === "standalonesession" ? [thawLine(scope)] : [],
     ],
     // A leader in failsafe mode needs the promises of a restarted master within about 2 s.
     ["Restart=always", `RestartSec=${kind === "standalonesession" ? "100ms" : "1s"}`],

@@ -115,8 +115,9 @@ export class ServiceManager implements AsyncDisposable {
   async backUpWatchdog(signal: AbortSignal): Promise<void> {
     if (this.#watchdogIntervalMs === undefined) return await aborted(signal);
     const reach = await readWatchdogReach(this.#environment, signal);
-    if (reach === undefined || reach === "all") return await aborted(signal);
-    this.hasOutdatedUnit = reach === "outdated-unit";
+    this.hasOutdatedUnit = reach === "outdated-unit" || reach === "unless-frozen";
+    // The death of a frozen daemon would block systemd 257; see hosts/units/thaw.sh.
+    if (reach !== "outdated-unit" && reach !== "old-systemd") return await aborted(signal);
     using _ = this.#killTimer = new KillTimer();
     this.#beat(this.#watchdogIntervalMs);
     this.#logger.info("the kernel will kill this daemon if it hangs", { reason: reach });

@@ -7,9 +7,12 @@ import { abandonAfter } from "../../base/async/abortable.ts";
  */
 export const WATCHDOG_SETTINGS = ["WatchdogSignal=SIGCONT", "TimeoutAbortSec=1ms"] as const;
 
+/** The name under which ExecStartPost= runs hosts/units/thaw.sh. */
+export const THAW_MARK = "masterd-thaw";
+
 /**
  * Whether the watchdog of a unit kills all its processes, or why not. systemd has the settings since version 243. Since
- * version 258, `systemctl freeze` suspends the watchdog (systemd's pull request 38528).
+ * version 257, `systemctl freeze` suspends the watchdog, so a unit also needs the thaw.
  */
 export type WatchdogReach = "all" | "outdated-unit" | "old-systemd" | "unless-frozen";
 
@@ -25,7 +28,7 @@ export async function readWatchdogReach(
     // Otherwise, newer versions of systemctl report their own exit.
     ...["-u", "NOTIFY_SOCKET", "sh", "-c", '"$0" --version; exec "$0" "$@"', "systemctl"],
     MANAGERPID === "1" ? "--system" : "--user",
-    ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec", "--", unit],
+    ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec,ExecStartPost", "--", unit],
   ];
   return await abandonAfter(
     (signal) => new Deno.Command("env", { args, cwd: "/", stderr: "null", signal }).output(),
@@ -40,7 +43,9 @@ export function watchdogReachOf(properties: string): WatchdogReach | undefined {
   );
   const { SIGKILL, SIGCONT } = constants.signals;
   if (mode === undefined) return undefined;
-  const best = Number(/^systemd (\d+)/.exec(properties)?.[1]) >= 258 ? "unless-frozen" : "all";
+  const version = Number(/^systemd (\d+)/.exec(properties)?.[1]);
+  const withoutThaw = version === 257 ? "unless-frozen" : "outdated-unit";
+  const best = version >= 257 && !properties.includes(THAW_MARK) ? withoutThaw : "all";
   if (mode === "control-group" && Number(signal) === SIGKILL) return best;
   if (timeout === undefined) return "old-systemd";
   const isCurrent = mode === "mixed" && Number(signal) === SIGCONT && timeout === "1ms";

@@ -9,6 +9,7 @@ import { parseOptions } from "../../../src/cli/options.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { ENVIRONMENT_VARIABLES } from "../../../src/config/environment.ts";
 import { leaseBudget } from "../../../src/election/lease.ts";
+import { thawLine } from "../../../src/hosts/units/unit_file.ts";
 import { UNIT_NAMES, UnitFile } from "./unit_file.ts";
 import { NICE_VARIABLE } from "../../../src/os/priority.ts";
 
@@ -38,6 +39,11 @@ Deno.test("the watchdog kills a master that hangs before its lease ends, T4", as
   // If the daemon died of the signal, systemd would run ExecStopPost= before it kills the command.
   assert.equal(unit.one("WatchdogSignal"), "SIGCONT");
   assert.equal(unit.one("TimeoutAbortSec"), "1ms");
+});
+
+Deno.test("the template ends a frozen master as generated units do", async () => {
+  const unit = await UnitFile.read(MASTER);
+  assert.equal(`ExecStartPost=${unit.one("ExecStartPost")}`, thawLine("system"));
 });
 
 Deno.test("processes left by a dead master are killed before its lease ends, T16 and T20", async () => {

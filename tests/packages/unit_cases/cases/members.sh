@@ -39,11 +39,12 @@ case_failed_stop_action() {
   moves_to 2
 }
 
-# ExecStopPost= starts in the frozen cgroup, so only the release unit can end the units.
+# Twice, because the master must return by itself, and be protected again. A reload rereads the transient units.
 case_frozen_master() {
-  full_group
-  on 1 systemctl freeze "${MASTER}"
-  moves_to 2
-  # systemctl thaws no unit that is stopping, so the master would return only after TimeoutStopSec=.
-  echo 0 | tee "${cgroups}"/1/system.slice/masterd-*-jobmanager-*/cgroup.freeze >/dev/null
+  for _ in 1 2; do
+    full_group
+    on 1 "systemctl daemon-reload && systemctl freeze ${MASTER}"
+    moves_to 2
+    is_healthy
+  done
 }

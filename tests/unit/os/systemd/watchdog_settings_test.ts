@@ -13,10 +13,18 @@ Deno.test("watchdogReachOf() tells whether the watchdog kills the command", () =
     ["KillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1min 30s\n", "outdated-unit"],
     ["KillMode=process\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n", "outdated-unit"],
     ["KillMode=mixed\n", "old-systemd"],
-    ["systemd 257 (257.8)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n", "all"],
+    [
+      "systemd 257 (257.8)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\nExecStartPost={ masterd-thaw }\n",
+      "all",
+    ],
+    ["systemd 256 (256.8)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n", "all"],
+    [
+      "systemd 257 (257.8)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n",
+      "unless-frozen",
+    ],
     [
       "systemd 258 (258.1)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n",
-      "unless-frozen",
+      "outdated-unit",
     ],
     ["", undefined],
   ] as const;

@@ -1,0 +1,32 @@
+#!/bin/bash
+# Ends a master whose cgroup stays frozen, as after `systemctl freeze`. Its watchdog cannot: ExecStopPost= would start
+# frozen, too, and systemd 257 suspends the watchdog. If the daemon dies while it is frozen, that version blocks until
+# the cgroup thaws, and refuses to start the unit again. So the thaw must precede the kill.
+#
+# Arguments: --system|--user UNIT. ExecStartPost= runs this to start a path unit, which needs no process while it waits.
+# After a freeze, that unit runs it with two more arguments: CGROUP SECONDS.
+# The lines are joined for the unit file. They must contain no backslash, and no braces, which systemd would expand.
+root=/sys/fs/cgroup
+[[ -d $root/unified ]] && root+=/unified
+if (($# == 2)); then
+  cgroup=$(systemctl "$1" show --value -p ControlGroup "$2")
+  [[ -e $root$cgroup/cgroup.freeze ]] || exit 0
+  us=$(systemd-analyze timespan "$(systemctl "$1" show --value -p WatchdogUSec "$2")" | sed -n '2s/.* //p')
+  # Each start creates a new cgroup.
+  systemctl "$1" stop "thaw-$2.path" "thaw-$2.service" 2>/dev/null
+  # The last notification can be a tenth of the watchdog's time old, and the thaw gets another tenth.
+  exec systemd-run "$1" --quiet --collect --unit "thaw-$2.service" --description "masterd thaw for $2" \
+    --path-property "PathModified=$root$cgroup/cgroup.freeze" --path-property "PartOf=$2" \
+    -p StartLimitIntervalSec=0 -p "Nice=$(nice)" bash -c "$BASH_EXECUTION_STRING" "$0" "$@" "$cgroup" "$((us * 8 / 10))e-6"
+fi
+sleep "$4"
+grep -qsx 1 "$root$3/cgroup.freeze" || exit 0
+echo "$2 is frozen; thawing and killing it"
+# Its slices can be frozen, too.
+IFS=/
+for name in $3; do
+  root+=/$name
+  # The kernel first, in case systemd already blocks.
+  grep -qsx 1 "$root/cgroup.freeze" && echo 0 >"$root/cgroup.freeze" && systemctl "$1" thaw "$name"
+done
+systemctl "$1" kill --kill-who main --signal KILL "$2"
