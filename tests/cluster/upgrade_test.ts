@@ -1,5 +1,5 @@
 /**
- * Uses the sources as both versions, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. UPGRADE_TOKEN=none
+ * Upgrades the previous release to the sources, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. UPGRADE_TOKEN=none
  * omits masterd.token-file.
  */
 import assert from "node:assert/strict";
@@ -14,6 +14,7 @@ import { Network } from "../support/hosts/network.ts";
 
 const COUNTER = new URL("job_counter.pl", import.meta.url).pathname;
 const [FROM, TO] = ["UPGRADE_FROM", "UPGRADE_TO"].map((name) => Deno.env.get(name));
+const ROOT = new URL("../..", import.meta.url).pathname;
 const HAS_TOKEN = Deno.env.get("UPGRADE_TOKEN") !== "none";
 const LIMIT = { limitS: 900 };
 
@@ -36,7 +37,15 @@ async function unpack(host: Host, directory: string, tarball: string | undefined
   await success(["tar", "-xf", tarball, "--strip-components=1", "-C", host.path(directory)]);
 }
 
-async function startOldCluster(network: Network): Promise<Cluster> {
+async function previousRelease(): Promise<string | undefined> {
+  const script = `${ROOT}tests/support/earlier_release.sh`;
+  const { success, stdout } = await new Deno.Command(script, { cwd: ROOT, stderr: "inherit" })
+    .output();
+  assert.ok(success, "the previous release cannot be built");
+  return new TextDecoder().decode(stdout).trim() || undefined;
+}
+
+async function startOldCluster(network: Network, tarball: string | undefined): Promise<Cluster> {
   const operator = network.host(1);
   const cluster = await Cluster.prepare(network, {
     masters: ["host1:8081", "host2:8081"],
@@ -48,7 +57,7 @@ async function startOldCluster(network: Network): Promise<Cluster> {
       "masterd.notify: tee -a /home/events\n" +
       (HAS_TOKEN ? "masterd.token-file: conf/token\n" : ""),
   });
-  await unpack(operator, cluster.home, FROM);
+  await unpack(operator, cluster.home, tarball);
   await run(cluster, operator, "mkdir -p conf; umask 077; echo 0123456789abcdef >conf/token");
   for (const [name, text] of Object.entries(cluster.conf)) {
     await Deno.writeTextFile(operator.path(`${cluster.home}/conf/${name}`), text);
@@ -170,7 +179,7 @@ Deno.test({
   ignore: !rights,
   async fn(test) {
     await using network = await Network.start({ hosts: 3 });
-    const cluster = await startOldCluster(network);
+    const cluster = await startOldCluster(network, FROM ?? await previousRelease());
     await unpack(network.host(1), "/home/new", TO);
     await run(cluster, network.host(3), `touch /home/jobs; ${CLIENT}`);
     const conf = await filesIn(cluster, "conf");
@@ -209,11 +218,7 @@ Deno.test({
       await run(cluster, network.host(2), "[[ ! -L previous && $(ls versions | wc -l) == 1 ]]");
     });
 
-    await test.step({
-      name: "works with each mix of versions",
-      ignore: !FROM,
-      fn: () => mixVersions(cluster),
-    });
+    await test.step("works with each mix of versions", () => mixVersions(cluster));
 
     let since = new Date();
     await test.step("upgrades all hosts, and keeps the configuration of each", async () => {

@@ -1,16 +1,14 @@
 import assert from "node:assert/strict";
-import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { untilHeartbeats } from "../../support/prometheus_text.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../support/daemons/status.ts";
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
-  await using cluster = await workerCluster({
-    sessionTimeout: `${SHORT_SESSION_MS} ms`,
-    conf: "masterd.zookeeper.tick-time: 500 ms\n",
-  });
+  await using cluster = await workerCluster();
   const [first, second] = cluster.names;
-  const leader = await cluster.leader(cluster.ports[0]);
+  const session = ["--session-file", `${cluster.home.homeDir}/session`];
+  const leader = cluster.master(cluster.ports[0], ...session);
+  await leader.waitForLine(PUBLISHED);
   const standby = cluster.master(cluster.ports[1]);
   const follower = cluster.home.start("events", "--follow");
   const documents = cluster.home.start("events", "-f", "--json", second);
@@ -20,6 +18,7 @@ Deno.test("masterd events --follow continues with the next leader, and history s
 
   await untilHeartbeats(cluster.ports[0], cluster.ports[1]);
   await leader.kill();
+  assert.equal((await cluster.home.run("release", ...session)).code, 0);
   await standby.waitForLine(PUBLISHED);
   await follower.waitForLine((line) => line.endsWith(`following ${second}`));
   await follower.waitForLine(`  ${second} leads  `);

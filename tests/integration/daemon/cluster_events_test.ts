@@ -118,8 +118,16 @@ Deno.test("an event stream of a standby reports a failover: first the leader, th
   // The stream sent the events when the master learned of them, in the same order.
   const messages = stream.events.filter(({ event }) => event === "journal")
     .map(({ data }) => JSON.parse(data).message);
-  const order = ["no leader is known", "won leadership", "leads", `${cluster.names[1]} leads`];
-  assert.deepEqual(messages.filter((message) => order.includes(message)), order);
+  // Its own election and the published leader come from separate watches, and one read can skip the time without a leader.
+  const among = (...wanted: string[]) => messages.filter((message) => wanted.includes(message));
+  const [none, won, published] = [
+    "no leader is known",
+    "won leadership",
+    `${cluster.names[1]} leads`,
+  ] as const;
+  assert.deepEqual(among(won, "leads"), [won, "leads"]);
+  assert.deepEqual(among(won, published), [won, published]);
+  assert.equal(among(none, published).at(-1), published);
 
   const again = cluster.master(first);
   await again.waitForLine(BOUND);

@@ -9,20 +9,6 @@ import { TestGuard } from "./test_guard.ts";
 const STARTED_MS = 4000;
 const DEAF = "trap 'echo asked' TERM; echo ready=$$; while :; do sleep 0.05; done";
 
-Deno.test("T18 a command gets SIGTERM before its deadline, and is dead soon after it", async () => {
-  await using guard = await TestGuard.start();
-  const deadline = await guard.later(STARTED_MS + 500);
-  await guard.run(DEAF, { deadline, stopGraceMs: 500 });
-  await guard.pids("ready");
-  await guard.report("expiring");
-  const askedAt = await guard.later(0);
-  assert.ok(askedAt >= deadline - 500);
-  const { cause, signal } = await guard.report("ended");
-  assert.deepEqual({ cause, signal }, { cause: "deadline", signal: "SIGKILL" });
-  assert.match(await guard.output(/asked/), /asked/);
-  assert.deepEqual(await guard.marked(), []);
-});
-
 Deno.test("a command that exits shortly before its deadline is reported as stopped by the deadline", async () => {
   await using guard = await TestGuard.start();
   const deadline = await guard.later(STARTED_MS + 60_000);

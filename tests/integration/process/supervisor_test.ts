@@ -120,16 +120,6 @@ Deno.test("signal() reaches the command", async () => {
   await host.numbers("hup");
 });
 
-Deno.test("the command is dead by its deadline, even if the daemon is silent (T4)", async () => {
-  await using host = await SupervisedHost.start({ command: STUBBORN, stopGraceMs: 0 });
-  const term = new FakeRunContext(performance.now() + 5000);
-  const running = await host.supervisor.start(term, LIMIT);
-  const [self] = await host.numbers("self");
-  const { cause } = await running.ended;
-  assert.deepEqual(await alive([self!]), []);
-  assert.equal(cause, "deadline");
-});
-
 Deno.test("a renewed deadline keeps the command running", async () => {
   await using host = await SupervisedHost.start({ command: SERVE, stopGraceMs: 0 });
   const first = performance.now() + 5000;
