@@ -5,12 +5,17 @@
 # faults takes SEED, STEPS (30), FAILOVER_MS (raise it on a busy machine) and EARLIER, the tarball of the earlier release.
 # flink needs MASTERD_FLINK_HOME from `make interop-extra`, and flink_hosts also the single binary in MASTERD_BIN.
 # PACKAGES is a directory with an existing tarball and .deb.
+# DEBIAN=12 or 13 selects the system of the hosts. The default is 12, and 13 for hardened_hosts.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
+readonly PARTS=(tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases unit_recipes systemd_unit alerts haproxy keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load)
+[[ "$*" != --list ]] || exec printf '%s\n' "${PARTS[@]}"
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
+# shellcheck source=tests/support/debian.sh
+source tests/support/debian.sh
 tools/apt.sh curl=curl openssl=openssl ip=iproute2 ssh=openssh-client /sbin/mkfs.ext4=e2fsprogs
 
 needs_packages() { # PART...
@@ -19,9 +24,27 @@ needs_packages() { # PART...
   return 1
 }
 
+# Whether CASES selects this file of unit_cases/cases, or a case in it.
+has_cases_of() { # NAME
+  local name
+  for name in ${CASES:-$1}; do
+    if [[ "${name}" == "$1" ]] || grep -q "^case_${name}()" "tests/packages/unit_cases/cases/$1.sh"; then return; fi
+  done
+  return 1
+}
+
+prepare_unit_cases() {
+  local layers=(e2fsprogs)
+  if has_cases_of databases || has_cases_of ocf; then layers+=(mariadb-server redis-server); fi
+  tests/packages/image.sh "${layers[@]}"
+  ! has_cases_of upgrade || WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/support/earlier_release.sh 78575291)}"
+  ! has_cases_of ocf || tests/packages/image.sh --download ocf resource-agents
+  export WITHOUT_MEMBERS UNIT_CASE_LAYERS="${layers[*]}"
+}
+
 main() {
   local part script
-  (($# > 0)) || set -- tutorial tarball deb user single_binary shipped_zookeeper secure faults dead_disks stalled_disk floating_ip unit_setup unit_group unit_cases unit_recipes systemd_unit alerts haproxy keepalived survivor removal advice unfit_hosts unit_fit logout hardened_hosts peak_load
+  (($# > 0)) || set -- "${PARTS[@]}"
   [[ "$*" == @(tutorial|unit_cases|unit_recipes) ]] || tools/apt.sh bindfs=bindfs /usr/sbin/keepalived=keepalived /usr/sbin/nft=nftables
   if [[ -z "${PACKAGES:-}" ]] && needs_packages "$@"; then
     tools/build/dist.sh "${HOSTTYPE}"
@@ -29,19 +52,14 @@ main() {
   fi
   [[ " $* " != *" "@(tutorial|unit_cases|unit_recipes|single_binary|hardened_hosts|shipped_zookeeper|secure|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
-  [[ " $* " != *" hardened_hosts "* ]] || tests/packages/image.sh --debian-13
-  [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh postgresql-15
-  [[ " $* " != *" unit_cases "* ]] || tests/packages/image.sh e2fsprogs
-  if [[ " $* " == *" unit_cases "* && "${CASES:-}" != moves ]]; then
-    tests/packages/image.sh mariadb-server redis-server
-    export WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/packages/random_faults/earlier_release.sh 78575291)}"
-    (rm -rf .cache/ocf && mkdir .cache/ocf && cd .cache/ocf && apt-get -qq download resource-agents)
-  fi
-  [[ " $* " != *" unit_group "* ]] || (rm -rf .cache/nginx && mkdir .cache/nginx && cd .cache/nginx && apt-get -qq download nginx nginx-common)
-  [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/packages/random_faults/earlier_release.sh)}"
+  [[ " $* " != *" hardened_hosts "* ]] || DEBIAN="${DEBIAN:-13}" tests/packages/image.sh tcsh rust-coreutils
+  [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh "postgresql-${POSTGRESQL}"
+  [[ " $* " != *" unit_cases "* ]] || prepare_unit_cases
+  [[ " $* " != *" unit_group "* ]] || tests/packages/image.sh --download nginx nginx nginx-common
+  [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/support/earlier_release.sh 78575291)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||
-    WITHOUT_JARS="${WITHOUT_JARS:-$(tests/packages/random_faults/earlier_release.sh 51bb9925)}"
-  [[ " $* " != *" secure "* ]] || WITHOUT_KEY="${WITHOUT_KEY:-$(tests/packages/random_faults/earlier_release.sh 78575291)}"
+    WITHOUT_JARS="${WITHOUT_JARS:-$(tests/support/earlier_release.sh 51bb9925)}"
+  [[ " $* " != *" secure "* ]] || WITHOUT_KEY="${WITHOUT_KEY:-$(tests/support/earlier_release.sh 78575291)}"
   export EARLIER WITHOUT_JARS WITHOUT_KEY
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")

@@ -3,7 +3,7 @@
 # noexec on /tmp. FORMS selects some of the last functions. Raise FAILOVER_MS on a busy machine.
 set -Eeuo pipefail
 
-readonly HOST_IMAGE=hardened-host
+readonly DEBIAN="${DEBIAN:-13}" EXTRA_PACKAGE='tcsh rust-coreutils'
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh

@@ -1,11 +1,12 @@
 # shellcheck shell=bash
-# Hosts host1 to host4 (10.77.0.N) with Debian 12, systemd and sshd, on a bridge without a route out. Sourced by a
+# Hosts host1 to host4 (10.77.0.N) with Debian, systemd and sshd, on a bridge without a route out. Sourced by a
 # script that has its own network and mount namespaces. A power failure keeps the page cache, unlike a real one.
 # The machines 11, 21 and so on replace machine 1: they have its name and address, but their own disk and machine ID.
 # If EXTRA_PACKAGE is set, the hosts also have the layer of `image.sh PACKAGE` for each of its words.
-# HOST_IMAGE selects another image.
 
-readonly IMAGE="${PWD}/.cache/${HOST_IMAGE:-cluster-host}"
+# shellcheck source=tests/support/debian.sh
+source tests/support/debian.sh
+readonly IMAGE="${PWD}/.cache/host-${DEBIAN_SUITE}"
 hosts_dir="$(mktemp -d)"
 cgroups="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-hosts-$$"
 readonly hosts_dir cgroups

@@ -9,7 +9,7 @@ source tests/support/probes.sh
 source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; on 1 journalctl --lines 40' ERR
 trap remove_hosts EXIT
-readonly packages="$1" EXTRA_PACKAGE=postgresql-15 BIN=/usr/lib/postgresql/15/bin
+readonly packages="$1" EXTRA_PACKAGE="postgresql-${POSTGRESQL}" BIN="/usr/lib/postgresql/${POSTGRESQL}/bin"
 
 as_ann() { on ann@1 "set -e; cd /opt/masterd; $*"; }
 answers() { [[ "$(on 1 "${BIN}/psql -h localhost -U ann -Atc 'select 6 * 7' postgres")" == 42 ]]; }

@@ -1,17 +1,21 @@
 #!/usr/bin/env bash
-# Installs, uses, upgrades and removes each package in a fresh Debian 12 with a real systemd. Needs root.
-#   run.sh [deb|rpm|npm]...
+# Installs, uses, upgrades and removes each package in a fresh Debian with a real systemd. Needs root.
+#   run.sh [deb|rpm|npm]...    DEBIAN=13 selects the system
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
+# shellcheck source=tests/support/debian.sh
+source tests/support/debian.sh
+readonly PARTS=(deb rpm npm)
+[[ "$*" != --list ]] || exec printf '%s\n' "${PARTS[@]}"
 ((EUID == 0)) || { echo "tests/packages/run.sh needs root" >&2 && exit 1; }
 tools/apt.sh mmdebstrap=mmdebstrap lintian=lintian pgrep=procps
 
 work="$(mktemp -d)"
 cgroup="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-packages-$$"
-readonly work cgroup root="${work}/root" image=.cache/bookworm.tar certificates=/etc/ssl/certs/ca-certificates.crt
+readonly work cgroup root="${work}/root" image=".cache/${DEBIAN_SUITE}.tar" certificates=/etc/ssl/certs/ca-certificates.crt
 machine=
 trap 'shut_down; rm -rf --one-file-system -- "${work}"' EXIT
 
@@ -53,10 +57,10 @@ shut_down() {
 main() {
   local format registry
   registry="$(npm config get registry)"
-  (($# > 0)) || set -- deb rpm npm
+  (($# > 0)) || set -- "${PARTS[@]}"
   build_packages
   if [[ ! -e "${image}" ]]; then
-    mmdebstrap --variant=apt --include=systemd,dbus,procps,curl bookworm "${work}/image.tar"
+    mmdebstrap --variant=apt --include=systemd,dbus,procps,curl "${DEBIAN_SUITE}" "${work}/image.tar"
     mv "${work}/image.tar" "${image}"
   fi
   for format in "$@"; do

@@ -10,7 +10,7 @@ source tests/packages/unit_group/group.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; tail -n 25 "${hosts_dir}"/*/root/opt/masterd/log/*session*.log' ERR
 trap remove_group_hosts EXIT
 
-readonly EXTRA_PACKAGE=postgresql-15 MASTER="'masterd-*-jobmanager-*'"
+readonly EXTRA_PACKAGE="postgresql-${POSTGRESQL}" MASTER="'masterd-*-jobmanager-*'"
 leader=
 
 step() { # FUNCTION ARGUMENT...
@@ -70,8 +70,8 @@ start_watchers
 is_served
 step on_leader "journalctl -u shop | grep 'has the epoch [0-9]'"
 step keeping shop crash nginx
-step keeping postgresql@15-main crash shop
-step keeping srv-db.mount crash postgresql@15-main
+step keeping "${DATABASE}" crash shop
+step keeping srv-db.mount crash "${DATABASE}"
 step keeping nginx on_leader systemctl restart shop
 step keeping shop reinstall_nginx
 step keeping nginx run ./masterd program reload

@@ -9,7 +9,7 @@ source tests/packages/hosts.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"; tail -n 25 "${hosts_dir}"/*/root/opt/masterd/log/*session*.log' ERR
 trap remove_hosts EXIT
 
-readonly EXTRA_PACKAGE=postgresql-15
+readonly EXTRA_PACKAGE="postgresql-${POSTGRESQL}"
 
 run() { on 1 "set -e; cd /opt/masterd; $*"; }
 leader() { run './masterd status --roles | grep leader | cut -f 1'; }
@@ -21,6 +21,7 @@ has_row() { [[ "$(sql 'TABLE answers' 2>/dev/null)" == 42 ]]; }
 recipe() { # NAME NUMBER_OF_BLOCK
   awk -v block="$2" '/^```/ { fences++; next } fences == 2 * block - 1' "examples/$1/README.md" |
     sed "/^apt-get /d; s/ --watchdog/ --no-watchdog/; s|/dev/disk/by-label/db\(.*\)ext4 noauto 0 2|/disk\1none bind,noauto|
+      s|\(postgresql[/@]\)15|\1${POSTGRESQL}|g; s|\b15 main|${POSTGRESQL} main|
       s/masterd init/&${FAILOVER_MS:+ --failover-time ${FAILOVER_MS}ms}/"
 }
 
@@ -50,8 +51,8 @@ postgresql() {
   local n
   # The package is only unpacked, so this does the work of its scripts.
   for n in 1 2 3; do
-    on "${n}" 'set -e; cd /; useradd --uid 2000 postgres; pg_createcluster 15 main -- --no-sync >/dev/null
-      systemctl daemon-reload; systemctl enable --now postgresql'
+    on "${n}" "set -e; cd /; useradd --uid 2000 postgres; pg_createcluster ${POSTGRESQL} main -- --no-sync >/dev/null
+      systemctl daemon-reload; systemctl enable --now postgresql"
   done
   follow postgresql
   sql 'CREATE TABLE answers AS SELECT 42'

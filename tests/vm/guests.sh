@@ -5,7 +5,9 @@
 
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
-readonly IMAGE="${PWD}/.cache/vm-guest" BINARY="${MASTERD_BIN:-dist/masterd}" HERE=10.78.0.254 LIMIT_S=600
+# shellcheck source=tests/support/debian.sh
+source tests/support/debian.sh
+readonly IMAGE="${PWD}/.cache/vm-${DEBIAN_SUITE}" BINARY="${MASTERD_BIN:-dist/masterd}" HERE=10.78.0.254 LIMIT_S=600
 work="$(mktemp -d)"
 readonly work
 # The processes to stop at the end.

@@ -2,8 +2,10 @@
 # Builds the kernels, initramfs and disk of the guests in guests.sh, unless they are up to date. Call it in the directory
 # of the project, on Debian 12 for x86_64.
 set -euo pipefail
+# shellcheck source=tests/support/debian.sh
+source tests/support/debian.sh
 
-readonly IMAGE="${PWD}/.cache/vm-guest"
+readonly IMAGE="${PWD}/.cache/vm-${DEBIAN_SUITE}"
 readonly PACKAGES=(
   systemd-sysv udev dbus kmod mount busybox-static openssh-server iproute2 procps
   ipmitool                            # for ipmi.sh
@@ -71,7 +73,7 @@ main() {
   rm -rf --one-file-system "${IMAGE}" "${IMAGE}.new"
   install -D "$0" "${IMAGE}.new/built-by"
   cd "${IMAGE}.new"
-  unshare --mount mmdebstrap --quiet --variant=essential --dpkgopt=force-unsafe-io --include="${PACKAGES[*]}" bookworm root
+  unshare --mount mmdebstrap --quiet --variant=essential --dpkgopt=force-unsafe-io --include="${PACKAGES[*]}" "${DEBIAN_SUITE}" root
   unpack_kernel
   unpack_user_mode_linux
   configure

@@ -2,15 +2,17 @@
 # Runs the tests that need their own kernel, in virtual machines, with dist/masterd or MASTERD_BIN. Needs root.
 # It also needs two idle cores: in a guest that gets less than half a core, the guards of masterd look frozen.
 #   run.sh [watchdog|ipmi|bond|nfs|unit_kinds|drbd]...
+# DEBIAN=13 selects the system of the guests. Their kernel is always from the packages of this machine.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
+readonly PARTS=(watchdog ipmi bond nfs unit_kinds drbd)
+[[ "$*" != --list ]] || exec printf '%s\n' "${PARTS[@]}"
 ((EUID == 0)) || { echo "tests/vm/run.sh needs root" >&2 && exit 1; }
 # Longer than a wait of guests.sh, whose message is more precise.
 : "${STAGE_SILENCE_S:=1200}"
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-readonly PARTS=(watchdog ipmi bond nfs unit_kinds drbd)
 
 main() {
   local part

@@ -2,8 +2,7 @@
 # Two hosts with the units of units.txt and the disk /dev/shared, a witness, and their observer. Sourced after hosts.sh.
 # Each host has a loop device of its own, so the kernel tells who has the disk, and a second mount cannot harm this machine.
 
-EXTRA_PACKAGE=e2fsprogs
-[[ "${CASES:-}" == moves ]] || EXTRA_PACKAGE+=' mariadb-server redis-server'
+EXTRA_PACKAGE="${UNIT_CASE_LAYERS}"
 disks=() observer=''
 
 create_machines() {

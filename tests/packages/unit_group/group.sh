@@ -1,7 +1,7 @@
 # shellcheck shell=bash disable=SC2154
 # The group of examples/systemd-unit on three hosts, and its client. Sourced after hosts.sh.
 
-readonly ADDRESS=10.77.0.100 ROWS="${hosts_dir}/rows"
+readonly ADDRESS=10.77.0.100 ROWS="${hosts_dir}/rows" DATABASE="postgresql@${POSTGRESQL}-main"
 watchers=()
 
 run() { on 1 "set -e; cd /opt/masterd; $*"; }
@@ -24,21 +24,21 @@ create_group_hosts() { # SECONDS_TO_STOP
     chroot "${root}" useradd --uid 2000 postgres
   done
   boot 1 2 3
-  on 1 "set -e; cd /; mount /srv/db; pg_createcluster --start -d /srv/db/main 15 main -- --no-sync >/dev/null
-    runuser -u postgres -- psql -qc 'create table orders (id serial)'; systemctl stop postgresql@15-main; umount /srv/db"
+  on 1 "set -e; cd /; mount /srv/db; pg_createcluster --start -d /srv/db/main ${POSTGRESQL} main -- --no-sync >/dev/null
+    runuser -u postgres -- psql -qc 'create table orders (id serial)'; systemctl stop ${DATABASE}; umount /srv/db"
   for n in 2 3; do on 1 tar -C / -c etc/postgresql | on "${n}" "tar -C / -x && systemctl daemon-reload"; done
 }
 
 install_group() { # PACKAGES OPTION...
   cat "$1"/masterd-*-linux-"${HOSTTYPE/aarch64/arm64}".tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
-  run ./masterd init host{1,2,3} --unit={srv-db.mount,postgresql@15-main,shop,nginx} --virtual-ip "${ADDRESS}/24" "${@:2}"
+  run ./masterd init host{1,2,3} --unit={srv-db.mount,"${DATABASE}",shop,nginx} --virtual-ip "${ADDRESS}/24" "${@:2}"
   run ./masterd install-units
 }
 
 start_watchers() {
   tests/packages/unit_group/client.pl "http://${ADDRESS}/" >"${ROWS}" &
   watchers+=($!)
-  tests/packages/observer.pl "${cgroups}" --mount /srv/db nginx shop system-postgresql.slice/postgresql@15-main >"${hosts_dir}/active" &
+  tests/packages/observer.pl "${cgroups}" --mount /srv/db nginx shop "system-postgresql.slice/${DATABASE}" >"${hosts_dir}/active" &
   watchers+=($!)
 }
 
