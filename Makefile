@@ -5,7 +5,7 @@ endif
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-all test-operations test-server ci check coverage interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations test-server ci release-check check coverage interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -31,8 +31,11 @@ test-server: ## Compares the embedded ZooKeeper server with Apache's, and kills,
 	@tools/test/fuzz.sh
 	@tools/test/load.sh
 
-ci: ## All tests, builds and packages in a fresh clone; needs root
+ci: ## The checks of each change; `.ci/run --list` names its stages; needs root
 	@.ci/run
+
+release-check: ## The suites outside CI, or some PARTS="vm faults/state"; skips what has passed; needs root and hours
+	@tools/test/release_check.sh $(PARTS)
 
 check: ## The quick tests, with format, lint and types; installs no packages
 	@tools/test/suite.sh --fast
@@ -73,7 +76,7 @@ dist: ## Builds the tarballs for hosts, dist/masterd-VERSION-linux-*.tar.gz
 packages: ## Builds .deb, .rpm and npm packages in dist; SIGNING_KEY=FILE signs their checksums
 	@tools/build/packages.sh
 
-test-packages: ## Installs, upgrades and removes the packages in Debian 12 with systemd; needs root
+test-packages: ## Installs, upgrades and removes the packages in Debian with systemd; needs root
 	@tests/packages/disks.sh
 	@tests/packages/run.sh
 	@tests/packages/cluster.sh

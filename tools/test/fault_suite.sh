@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Runs all fault tests with dist/masterd. --soak runs more rounds of each, and the endurance tests.
+#   fault_suite.sh [--soak|--list|PART...]
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -9,6 +10,7 @@ cd -- "${tools}/.."
 : "${STAGE_SILENCE_S:=7200}"
 # shellcheck source=tools/test/stages.sh
 source "${tools}/test/stages.sh"
+readonly PARTS=(campaigns simulation disk_simulation crashes partitions state random hosts)
 
 failed_seed_stages() {
   local seed
@@ -26,9 +28,26 @@ busy_stages() {
   stage "loss of ZooKeeper beside busy loops" "${busy}" "${faults}" hosts standby+zk quorum
 }
 
+# A starved machine would itself be a fault, so groups that expect no failover have a part of their own.
+run_part() { # PART
+  case "$1" in
+    campaigns) stage "all rounds and variants" "${tools}/test/suite.sh" --campaigns ;;
+    simulation) stage "simulation" "${faults}" simulation --hours "${hours}" ;;
+    disk_simulation) stage "simulation with a disk" "${faults}" simulation --disk --hours "$((hours / 10))" ;;
+    crashes) stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}" ;;
+    partitions) stage "partitions and freezes" "${faults}" partition random frozen "${rounds[@]}" ;;
+    state) stage "state" "${faults}" state "${rounds[@]}" ;;
+    random) STEPS="${steps}" stage "random faults, judged by a client" tests/packages/cluster.sh faults ;;
+    hosts) stage "loss of hosts" "${faults}" hosts --parallel 6 ;;
+    *) echo "Unknown part $1; use one of: ${PARTS[*]}" >&2 && exit 64 ;;
+  esac
+}
+
 main() {
-  local rounds=() hours=25 steps=8 archive=.cache/quick-starts/zookeeper.jsa
+  local part rounds=() hours=25 steps=8 archive=.cache/quick-starts/zookeeper.jsa
+  [[ "$*" != --list ]] || { printf '%s\n' "${PARTS[@]}" && return; }
   if [[ "${1:-}" == --soak ]]; then
+    shift
     rounds=(--runs 50) hours=1000 steps=120
     MASTERD_TEST_FULL=1 stage "all tests on both kinds of server" "${tools}/test/suite.sh"
     MASTERD_TEST_FULL=1 stage "other clients" "${tools}/test/interop.sh"
@@ -36,16 +55,11 @@ main() {
     busy_stages
     failed_seed_stages
   fi
-  stage "all rounds and variants" "${tools}/test/suite.sh" --campaigns
-  [[ ! -e "${archive}" ]] || export MASTERD_TEST_CLASS_ARCHIVE="${PWD}/${archive}"
-  stage "simulation" "${faults}" simulation --hours "${hours}"
-  stage "simulation with a disk" "${faults}" simulation --disk --hours "$((hours / 10))"
-  # A starved machine would itself be a fault, so groups that expect no failover have a stage of their own.
-  stage "crashes, switchovers and short outages" "${faults}" crash switchover rolling brief "${rounds[@]}"
-  stage "partitions and freezes" "${faults}" partition random frozen "${rounds[@]}"
-  stage "state" "${faults}" state "${rounds[@]}"
-  STEPS="${steps}" stage "random faults, judged by a client" tests/packages/cluster.sh faults
-  stage "loss of hosts" "${faults}" hosts --parallel 6
+  (($# > 0)) || set -- "${PARTS[@]}"
+  for part; do
+    [[ ! -e "${archive}" || "${part}" == campaigns ]] || export MASTERD_TEST_CLASS_ARCHIVE="${PWD}/${archive}"
+    run_part "${part}"
+  done
   summary
 }
 

@@ -8,6 +8,9 @@
 silence_limit_s="${STAGE_SILENCE_S:-600}"
 # With 1, a stage prints only its result.
 is_quiet=0
+# With 1, the summary has the time of each stage.
+shows_times=0
+times=
 passed=0
 failed=0
 stage_process=
@@ -39,9 +42,10 @@ stage() { # NAME COMMAND...
   count_stage "${status}"
   ((failed == failed_before)) || brief_failures+="$(brief_failure "${name}")"$'\n'
   ((status == 0)) || keep_failure "${name}"
-  local elapsed_ms=$(((${EPOCHREALTIME/[.,]/} - started) / 1000))
-  printf -- '-- %s: %s, %d.%03d s\n' "${name}" "$( ((failed == failed_before)) && echo ok || echo FAILED)" \
-    $((elapsed_ms / 1000)) $((elapsed_ms % 1000))
+  local elapsed_ms=$(((${EPOCHREALTIME/[.,]/} - started + ${side_us:-0}) / 1000)) result=ok
+  ((failed == failed_before)) || result=FAILED
+  printf -- '-- %s: %s, %d.%03d s\n' "${name}" "${result}" $((elapsed_ms / 1000)) $((elapsed_ms % 1000))
+  printf -v times '%s%-12s %-6s %5d s\n' "${times}" "${name}" "${result}" $(((elapsed_ms + 500) / 1000))
 }
 
 # Runs the stages of a function beside those that follow, until finish_side_stages. This is for stages that use one core.
@@ -53,13 +57,14 @@ start_side_stages() { # FUNCTION
     "$1"
     summary
   ) >"${stage_log}.side" 2>&1 &
-  side_process=$!
+  side_process=$! side_started="${EPOCHREALTIME/[.,]/}"
 }
 
 finish_side_stages() { # NAME
-  local status=0
+  local status=0 side_us
   wait "${side_process}" || status=$?
-  side_process=
+  # stage() adds this to its time.
+  side_process='' side_us=$(($(date -r "${stage_log}.side" +%s%6N) - side_started))
   # shellcheck disable=SC2016
   stage "$1" sh -c 'cat "$0"; exit "$1"' "${stage_log}.side" "${status}"
 }
@@ -140,6 +145,7 @@ brief_failure() { # NAME
 summary() {
   cat "${failure_log}"
   ((failed == 0)) || printf '\n-- failures in brief\n%s' "${brief_failures}"
+  ((!shows_times)) || printf '\n%s%-19s %5d s\n' "${times}" total "${SECONDS}"
   printf '\n%d passed, %d failed\n' "${passed}" "${failed}"
   ((failed == 0))
 }

@@ -1,8 +1,10 @@
 #!/usr/bin/env bash
 # Runs the checks and tests of the product: all of them, or one of these parts.
 #   --first-tier    unit tests, a simulation, and the main job on the embedded server; needs neither root nor packages
-#   --second-tier   the remainder
-#   --operations    the command line, the web page, scripts, deployments and recipes
+#   --second-tier   the remainder, which consists of the next three lines
+#   --format, --lint, --types, --shellcheck
+#   --integration   daemons, faults and simulations
+#   --operations    the command line, the web page, scripts, deployments and recipes; MASTERD_TEST_BINARY saves a build
 #   --fast          format, lint, types, and the tests of ZooKeeper and the election that need no other tools
 #   --unit          the unit tests; --newest adds the types, for the newest Deno
 #   --coverage      the unit tests and simulations, with a report of the lines of src that they run
@@ -46,7 +48,7 @@ needed_tools() {
   local zookeeper
   mapfile -t zookeeper < <("${tools}/zookeeper.sh" packages)
   "${tools}/apt.sh" "${zookeeper[@]}" \
-    --for "checks of scripts, units and the man page" shellcheck=shellcheck systemd-analyze=systemd groff=groff-base \
+    --for "checks of units and the man page" systemd-analyze=systemd groff=groff-base \
     --for "scripts and example programs" git=git curl=curl jq=jq node=nodejs perl=perl-base ps=procps \
     setsid=util-linux script=bsdutils \
     --for "clusters on simulated hosts" ssh=openssh-client /usr/sbin/sshd=openssh-server ip=iproute2 \
@@ -63,6 +65,7 @@ needed_tools() {
 }
 
 shell_scripts() {
+  "${tools}/apt.sh" shellcheck=shellcheck
   { find bench bin examples src tools tests -name '*.sh' -print0 && printf '.ci/run\0'; } |
     xargs -0 --max-procs="$(nproc)" --max-args=16 shellcheck --external-sources
 }
@@ -109,12 +112,12 @@ coverage_stages() {
 }
 
 type_stage() {
-  stage "types" "${deno}" check --quiet --frozen
+  stage "types" "${tools}/test/suite.sh" --types
 }
 
 source_stages() {
-  stage "format" "${deno}" fmt --check
-  stage "lint" "${deno}" lint
+  stage "format" "${tools}/test/suite.sh" --format
+  stage "lint" "${tools}/test/suite.sh" --lint
   type_stage
 }
 
@@ -166,12 +169,14 @@ campaign_stages() {
 operation_stages() {
   local cluster=()
   local directories=(tests/flink tests/recipes tests/integration/cli tests/browser tests/shell)
-  stage "shell scripts" "${tools}/test/suite.sh" --shell-scripts
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
     mapfile -t cluster < <(find tests/cluster -name '*_test.ts' | sort)
-    export MASTERD_TEST_BINARY="${quick}/binary/masterd"
-    stage "single binary" env TEST_BINARY="${MASTERD_TEST_BINARY}" "${tools}/build/binary.sh"
+    stage "previous release" tests/support/earlier_release.sh
+    if [[ -z "${MASTERD_TEST_BINARY:-}" ]]; then
+      export MASTERD_TEST_BINARY="${quick}/binary/masterd"
+      stage "single binary" env TEST_BINARY="${MASTERD_TEST_BINARY}" "${tools}/build/binary.sh"
+    fi
   else
     stage "cluster tests" sh -c 'echo "Not run, because this machine does not allow network namespaces"; false'
   fi
@@ -184,6 +189,7 @@ daemon_stages() {
   [[ "${MASTERD_TEST_FULL:-}" != 1 ]] || tested=("${simulations[@]}")
   mapfile -t files < <(find tests/{faults,simulation,differential,integration} -name '*_test.ts' \
     -not -path 'tests/integration/cli/*' | grep -vxF "${tested[@]/#/-e}" | sort)
+  deno_tests "deadlines, alone" tests/integration/process/deadline_bounds.ts
   # In parallel, because most tests mostly wait for sessions to expire.
   deno_tests "integration and fault tests" "${files[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
@@ -209,7 +215,7 @@ second_tier_stages() {
   start_side_stages source_stages
   tools_stage || has_tools=0
   finish_side_stages "format, lint and types"
-  stage "documentation" "${deno}" doc --lint src/zookeeper/mod.ts
+  stage "shell scripts" "${tools}/test/suite.sh" --shellcheck
   ((has_tools)) || return 0
   quick_start_stage --quick-starts
   daemon_stages
@@ -240,11 +246,15 @@ main() {
   export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 4))}"
   case "${1:-}" in
     --needed-tools) needed_tools ;;
-    --shell-scripts) shell_scripts ;;
+    --format) "${deno}" fmt --check ;;
+    --lint) "${deno}" lint && "${deno}" doc --lint src/zookeeper/mod.ts ;;
+    --types) "${deno}" check --quiet --frozen ;;
+    --shellcheck) shell_scripts ;;
     --quick-starts) quick_starts ;;
     --bundles) bundles ;;
     --first-tier) is_quiet=1 && deno_stage && first_tier_stages && summary ;;
     --second-tier) deno_stage && second_tier_stages && summary ;;
+    --integration) deno_stage && with_servers daemon_stages && summary ;;
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
     --unit) deno_stage && unit_stage && summary ;;
@@ -255,7 +265,7 @@ main() {
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && first_tier_stages && second_tier_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--operations|--fast|--unit|--coverage|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--integration|--operations|--fast|--unit|--coverage|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 
