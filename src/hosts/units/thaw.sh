@@ -5,7 +5,7 @@
 #
 # Arguments: --system|--user UNIT. ExecStartPost= runs this to start a path unit, which needs no process while it waits.
 # After a freeze, that unit runs it with two more arguments: CGROUP SECONDS.
-# The lines are joined for the unit file. They must contain no backslash, and no braces, which systemd would expand.
+# The lines are joined for the unit file. A backslash may only continue a line.
 root=/sys/fs/cgroup
 [[ -d $root/unified ]] && root+=/unified
 if (($# == 2)); then
@@ -13,11 +13,13 @@ if (($# == 2)); then
   [[ -e $root$cgroup/cgroup.freeze ]] || exit 0
   us=$(systemd-analyze timespan "$(systemctl "$1" show --value -p WatchdogUSec "$2")" | sed -n '2s/.* //p')
   # Each start creates a new cgroup.
-  systemctl "$1" stop "thaw-$2.path" "thaw-$2.service" 2>/dev/null
+  systemctl "$1" stop --quiet --no-block "thaw-${2%.*}-*"
   # The last notification can be a tenth of the watchdog's time old, and the thaw gets another tenth.
-  exec systemd-run "$1" --quiet --collect --unit "thaw-$2.service" --description "masterd thaw for $2" \
+  # As an argument, the script would not survive a daemon-reload of systemd 252.
+  exec systemd-run "$1" --quiet --collect --unit "thaw-${2%.*}-$$" --description "masterd thaw for $2" \
     --path-property "PathModified=$root$cgroup/cgroup.freeze" --path-property "PartOf=$2" \
-    -p StartLimitIntervalSec=0 -p "Nice=$(nice)" bash -c "$BASH_EXECUTION_STRING" "$0" "$@" "$cgroup" "$((us * 8 / 10))e-6"
+    -p StartLimitIntervalSec=0 -p "Nice=$(nice)" -p StandardInput=data \
+    -p "StandardInputData=$(echo "$BASH_EXECUTION_STRING" | base64 -w 0)" bash -s -- "$@" "$cgroup" "$((us * 8 / 10))e-6"
 fi
 sleep "$4"
 grep -qsx 1 "$root$3/cgroup.freeze" || exit 0
