@@ -10,8 +10,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 STAGE_SILENCE_S=9000
 # shellcheck source=tools/test/stages.sh
 source tools/test/stages.sh
-# A part that these have shortened, or pointed at another build, must not count as passed.
-unset CASES FORMS STEPS SEED ADVICE FAILOVER_MS INIT_OPTIONS PACKAGES MASTERD_BIN
+forget_test_options
 
 readonly SUITES=(builds faults packages cluster vm) RESULTS=".cache/release-check${DEBIAN:+/debian-${DEBIAN}}"
 declare -rA SCRIPTS=([builds]=tools/test/builds.sh [faults]=tools/test/fault_suite.sh [packages]=tests/packages/run.sh
@@ -67,6 +66,7 @@ print_table() {
 main() {
   local name part parts tree commit
   mapfile -t parts < <(all_parts)
+  wait $!
   [[ "$*" != --list ]] || { printf '%s\n' "${parts[@]}" && return; }
   (($# > 0)) || set -- "${SUITES[@]}"
   for name; do

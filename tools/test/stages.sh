@@ -22,6 +22,12 @@ trap 'rm -f "${stage_log}" "${stage_log}.side" "${failure_log}"' EXIT
 trap 'interrupt 130' INT
 trap 'interrupt 143' TERM
 
+# A run that these have shortened, eased or pointed at another build must not count as passed.
+forget_test_options() {
+  unset ADVICE BUSY CASES EARLIER FAILOVER_{MS,S,TIME} FORMS INIT_OPTIONS LOAD_MINUTES MASTERD_BIN PACKAGES ROUNDS ROWS SEED \
+    SLOWDOWN STEPS UPGRADE_{FROM,TO,TOKEN} WITHOUT_{JARS,KEY,MEMBERS}
+}
+
 stage() { # NAME COMMAND...
   local name="$1" status=0 started="${EPOCHREALTIME/[.,]/}"
   shift
