@@ -6,8 +6,14 @@ import { workerCluster } from "../../support/daemons/status.ts";
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
   await using cluster = await workerCluster();
   const [first, second] = cluster.names;
-  const session = ["--session-file", `${cluster.home.homeDir}/session`];
-  const leader = cluster.master(cluster.ports[0], ...session);
+  const session = `${cluster.home.homeDir}/session`;
+  const leader = cluster.home.startBy(["env", `MASTERD_SESSION_FILE=${session}`], ...[
+    "jobmanager",
+    "--host",
+    "localhost",
+    "--webui-port",
+    `${cluster.ports[0]}`,
+  ]);
   await leader.waitForLine(PUBLISHED);
   const standby = cluster.master(cluster.ports[1]);
   const follower = cluster.home.start("events", "--follow");
@@ -18,7 +24,7 @@ Deno.test("masterd events --follow continues with the next leader, and history s
 
   await untilHeartbeats(cluster.ports[0], cluster.ports[1]);
   await leader.kill();
-  assert.equal((await cluster.home.run("release", ...session)).code, 0);
+  assert.equal((await cluster.home.run("release", "--session-file", session)).code, 0);
   await standby.waitForLine(PUBLISHED);
   await follower.waitForLine((line) => line.endsWith(`following ${second}`));
   await follower.waitForLine(`  ${second} leads  `);
