@@ -146,6 +146,7 @@ export async function startUnit(
     if (kind === "zookeeper") {
       for (const server of running) await rejectCrashLoop(server, settings);
     }
+    for (const one of running) await rejectDeadFrozen(one, settings);
     for (const { name } of running) output.print(`[INFO] ${name} is already running on ${host}.`);
     return running.length > 0;
   }
@@ -217,6 +218,15 @@ async function rejectCrashLoop(
     if (hasProcess && (restarts === 0 || ageMs > STABLE_MS)) return;
     await sleep(CRASH_POLL_MS);
   }
+}
+
+/** See thaw.sh. Such a unit waits for its restart for ever, so it seems to run. */
+async function rejectDeadFrozen({ name, systemd }: Unit, { host }: DaemonSettings): Promise<void> {
+  if (await systemd.property(name, "SubState") !== "auto-restart-queued") return;
+  if (await systemd.property(name, "FreezerState") !== "frozen") return;
+  throw new OperationError(
+    `${name} was killed while it was frozen, and systemd can neither thaw nor start it. Reboot ${host}.`,
+  );
 }
 
 async function lastOutput(unit: Unit): Promise<string> {

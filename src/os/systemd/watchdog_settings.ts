@@ -16,6 +16,7 @@ export const THAW_MARK = "masterd-thaw";
  */
 export type WatchdogReach = "all" | "outdated-unit" | "old-systemd" | "unless-frozen";
 
+const FAILED_THAW = new RegExp(`${THAW_MARK} .* status=[1-9]`);
 const QUERY_LIMIT_MS = 30_000;
 
 /** Asks systemd, so that drop-in files count. Undefined without a unit, or without an answer. */
@@ -45,7 +46,11 @@ export function watchdogReachOf(properties: string): WatchdogReach | undefined {
   if (mode === undefined) return undefined;
   const version = Number(/^systemd (\d+)/.exec(properties)?.[1]);
   const withoutThaw = version === 257 ? "unless-frozen" : "outdated-unit";
-  const best = version >= 257 && !properties.includes(THAW_MARK) ? withoutThaw : "all";
+  const best = FAILED_THAW.test(properties)
+    ? "unless-frozen"
+    : version >= 257 && !properties.includes(THAW_MARK)
+    ? withoutThaw
+    : "all";
   if (mode === "control-group" && Number(signal) === SIGKILL) return best;
   if (timeout === undefined) return "old-systemd";
   const isCurrent = mode === "mixed" && Number(signal) === SIGCONT && timeout === "1ms";

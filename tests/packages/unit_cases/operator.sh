@@ -14,6 +14,8 @@ says() { run "${@:2}" || true; said "$1"; } # PATTERN COMMAND...
 is_healthy() { run ./masterd status --wait 240; }
 is_served_by() { [[ "$(curl -fs --noproxy '*' -m 2 "http://${ADDRESS}:${2:-7000}/")" == "host$1" ]]; } # N [PORT]
 moves_to() { wait_for 75 is_served_by "$@" && wait_for 10 is_only_active "$1"; }
+# systemd refuses while the unit still starts, and version 257 sometimes reports an abort.
+freeze_master() { wait_for 30 on "$1" systemctl freeze "${MASTER}"; }
 crash_master() { on "$1" systemctl kill --kill-who main --signal KILL "${MASTER}"; }
 
 # Each case begins with this. It keeps the cluster of the previous case if the options are the same, and lets host1 lead.

@@ -43,7 +43,8 @@ case_failed_stop_action() {
 case_frozen_master() {
   for _ in 1 2; do
     full_group
-    on 1 "systemctl daemon-reload && systemctl freeze ${MASTER}"
+    on 1 systemctl daemon-reload
+    freeze_master 1
     moves_to 2
     is_healthy
   done

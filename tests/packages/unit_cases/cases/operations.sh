@@ -54,3 +54,16 @@ case_stop_beyond_timeout() {
   on 1 'rm /test/*'
   run ./masterd start-cluster
 }
+
+# systemd 257 cannot start such a unit again.
+case_killed_while_frozen() {
+  plain_group
+  freeze_master 1
+  wait_for 5 on 1 "systemctl --quiet is-active 'thaw-*.service'"
+  crash_master 1
+  moves_to 2
+  [[ "${DEBIAN_SUITE}" != bookworm ]] || return 0
+  wait_for 60 says 'Reboot host1' ./masterd start-cluster
+  shut_down 1
+  boot 1
+}

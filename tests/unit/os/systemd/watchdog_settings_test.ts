@@ -26,6 +26,10 @@ Deno.test("watchdogReachOf() tells whether the watchdog kills the command", () =
       "systemd 258 (258.1)\nKillMode=mixed\nWatchdogSignal=18\nTimeoutAbortUSec=1ms\n",
       "outdated-unit",
     ],
+    [
+      "KillMode=control-group\nWatchdogSignal=9\nExecStartPost={ masterd-thaw ; status=1 }\n",
+      "unless-frozen",
+    ],
     ["", undefined],
   ] as const;
   for (const [properties, reach] of cases) assert.equal(watchdogReachOf(properties), reach);
