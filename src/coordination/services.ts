@@ -4,7 +4,7 @@ import type { LatestValue } from "../base/async/latest_value.ts";
 import type { CampaignOptions } from "../election/campaign.ts";
 import type { ForcedTakeover } from "../election/failsafe/forced_takeover.ts";
 import type { FailsafeMember } from "../election/failsafe/member.ts";
-import type { HeartbeatObserver } from "../election/heartbeat.ts";
+import type { HeartbeatObserver, HeartbeatOptions } from "../election/heartbeat.ts";
 import type { LeaderInformation, Leadership } from "../election/leadership.ts";
 import type { Logger } from "../base/log/logger.ts";
 
@@ -69,7 +69,9 @@ export interface OpenOptions {
   /** For its registration, where it tells a host from a copy. */
   bootId?: string;
   /** How long before the end of its lease a leader begins to stop its command. */
-  stopMs?: number;
+  stopMs?: HeartbeatOptions["stopMs"];
+  /** Shortens the attempts to connect, for a lease other than that of a leadership. */
+  urgentTimeoutMs?: ClientOptions["urgentTimeoutMs"];
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */
   openSocket?: ClientOptions["openSocket"];
   /** The start time that this process reports; now by default. */

@@ -128,6 +128,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       fitness: this.#options.fitness,
       findFormerLeader: this.#options.findFormerLeader,
       stopMs: this.#options.stopMs,
+      tolerateSuspendedConnections,
       continued,
       version: VERSION,
       acl: nodeAcl(this.#configuration),
@@ -141,7 +142,7 @@ class ZooKeeperServices implements HighAvailabilityServices {
       }
       const { heartbeat } = this.#heartbeat;
       const { signal } = options;
-      return campaign(zk, { ...candidacy, heartbeat, tolerateSuspendedConnections, signal });
+      return campaign(zk, { ...candidacy, heartbeat, signal });
     });
   }
 
@@ -260,6 +261,8 @@ class ZooKeeperServices implements HighAvailabilityServices {
     let isKnown = false;
     const zk = new ZooKeeper(this.#configuration.quorum, {
       ...clientOptions(this.#configuration),
+      urgentTimeoutMs: this.#options.urgentTimeoutMs ??
+        (() => this.#heartbeat?.heartbeat.urgentLimits?.timeoutMs),
       // `explainClose` would open real sockets to the addresses of a simulated network.
       ...(openSocket && { openSocket, explainClose: undefined }),
       onEvent: (event) => {

@@ -23,6 +23,8 @@ import {
   type LeaseTerms,
   newLease,
   reconnected,
+  type UrgentLimits,
+  urgentLimits,
 } from "./lease.ts";
 import { encodeRegistration, register } from "./registration.ts";
 
@@ -40,7 +42,9 @@ export interface HeartbeatOptions {
   /** The `tickTime` of the ZooKeeper servers. */
   tickTimeMs: number;
   /** How long before the end of its lease a leader begins to stop its command. */
-  stopMs?: number;
+  stopMs?: (terms: LeaseTerms) => number;
+  /** If false, a change of servers ends a leadership, and so cannot save it. */
+  tolerateSuspendedConnections?: boolean;
   logger: Logger;
   observer?: HeartbeatObserver;
 }
@@ -83,6 +87,10 @@ export class Heartbeat implements AsyncDisposable {
   /** Pending `confirm()` calls and their times, also those for which nobody waits any more. */
   readonly #confirmations = new Map<PromiseWithResolvers<void>, number>();
   #lastProblem: string | undefined;
+  /** Of the last acknowledged write. */
+  #latencyMs = 0;
+  /** Of the pending write. */
+  #answerLimitMs = Infinity;
 
   constructor(zk: ZooKeeper, options: HeartbeatOptions) {
     this.#zk = zk;
@@ -108,6 +116,22 @@ export class Heartbeat implements AsyncDisposable {
   /** The session timeout that the servers have granted, and their tick time. */
   get terms(): LeaseTerms {
     return this.#lease;
+  }
+
+  /**
+   * The short limits, while another server could still keep a leader from stopping. Afterwards, and as long as writes
+   * are slower than that, those of the session apply: otherwise slow servers would be left again and again.
+   */
+  get urgentLimits(): UrgentLimits | undefined {
+    if (!this.#latch || this.#options.tolerateSuspendedConnections === false) return undefined;
+    const stopMs = this.#stopMs;
+    const limits = urgentLimits(leaseBudget(this.#lease).heldMs - stopMs);
+    const canBeSaved = monotonicNow() < this.#lease.deadline - stopMs;
+    return canBeSaved && this.#latencyMs < limits.answerLimitMs ? limits : undefined;
+  }
+
+  get #stopMs(): number {
+    return this.#options.stopMs?.(this.#lease) ?? 0;
   }
 
   /** Why the heartbeats give no lease, if that is known. */
@@ -218,7 +242,8 @@ export class Heartbeat implements AsyncDisposable {
     }
     this.#lastProblem = undefined;
     const acknowledgedAt = monotonicNow();
-    this.#observer?.heartbeatAnswered(acknowledgedAt - sentAt);
+    this.#latencyMs = acknowledgedAt - sentAt;
+    this.#observer?.heartbeatAnswered(this.#latencyMs);
     // An acknowledgement proves nothing about another connection.
     if (this.#zk.state === state) this.#renew({ sentAt, acknowledgedAt });
     return true;
@@ -244,7 +269,11 @@ export class Heartbeat implements AsyncDisposable {
    * server without a quorum or a frozen one, or too late for the lease.
    */
   async #answered(write: () => Promise<unknown>): Promise<void> {
-    this.#answerTimer.set(monotonicNow() + leaseBudget(this.#lease).answerLimitMs);
+    this.#answerLimitMs = Math.min(
+      leaseBudget(this.#lease).answerLimitMs,
+      this.urgentLimits?.answerLimitMs ?? Infinity,
+    );
+    this.#answerTimer.set(monotonicNow() + this.#answerLimitMs);
     try {
       await write();
     } finally {
@@ -253,7 +282,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   #reconnect(): void {
-    const limitMs = Math.round(leaseBudget(this.#lease).answerLimitMs);
+    const limitMs = Math.round(this.#answerLimitMs);
     this.#zk.reconnect(new Error(`No heartbeat was acknowledged for ${limitMs} ms`));
   }
 
@@ -295,7 +324,7 @@ export class Heartbeat implements AsyncDisposable {
 
   /** Waits for the interval, or until anything changes. */
   async #pause(signal: AbortSignal): Promise<void> {
-    const { beatIntervalMs, standbyIntervalMs } = leaseBudget(this.#lease, this.#options.stopMs);
+    const { beatIntervalMs, standbyIntervalMs } = leaseBudget(this.#lease, this.#stopMs);
     const intervalMs = this.#latch === undefined ? standbyIntervalMs : beatIntervalMs;
     const timer = setTimeout(this.#changes.notify, Math.ceil(intervalMs));
     try {

@@ -117,6 +117,22 @@ export function leaseBudget(terms: LeaseTerms, stopMs = 0): LeaseBudget {
   };
 }
 
+/** The timeouts of a leader that must find another server before it has to stop. */
+export interface UrgentLimits {
+  /** Replaces the session timeout in the timeouts for connecting. An attempt gets at most a quarter of it. */
+  timeoutMs: number;
+  answerLimitMs: number;
+}
+
+/**
+ * The limits for a leader that tolerates this stall. An unanswered write takes four ninths of it and an unanswered
+ * attempt to connect a third, which leaves two ninths for a server that works. Shorter ones would leave busy servers.
+ */
+export function urgentLimits(stallMs: number): UrgentLimits {
+  const timeoutMs = stallMs * 4 / 3;
+  return { timeoutMs, answerLimitMs: timeoutMs / 3 };
+}
+
 /** The initial lease, before anything is known about the session. */
 export function newLease(tickTimeMs: number): Lease {
   return {

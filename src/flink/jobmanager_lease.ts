@@ -72,6 +72,7 @@ import { electionLayout } from "../election/layout.ts";
 import { register } from "../election/registration.ts";
 import type { SessionSource } from "../coordination/services.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { MIN_ATTEMPTS } from "../zookeeper/client/timing.ts";
 import { formatSessionId } from "../zookeeper/relay/session_text.ts";
 import { leaseTiming } from "./lease_terms.ts";
 
@@ -110,6 +111,7 @@ export class JobManagerLease {
   readonly timing: ReturnType<typeof leaseTiming>;
   readonly #options: LeaseOptions;
   readonly #renewals = new Set<() => void>();
+  readonly #createdAt = monotonicNow();
   #node: { path: string; isCreated: boolean };
   #latch: { path: string; session: string } | undefined;
   /** The sessions when that of the latch node last had a connection. */
@@ -132,6 +134,16 @@ export class JobManagerLease {
 
   hasEnded(): boolean {
     return monotonicNow() >= this.#deadline;
+  }
+
+  /**
+   * What replaces the long session timeout when the supervisor connects. A frozen JobManager can still be saved while
+   * its session lasts, and the other supervisors wait for one attempt of `answerLimitMs` (jobmanager_eviction.ts).
+   */
+  urgentTimeoutMs(sessionTimeoutMs: number): number | undefined {
+    if (!this.hasEnded()) return this.timing.urgentTimeoutMs;
+    const endedMs = monotonicNow() - Math.max(this.#deadline, this.#createdAt);
+    return endedMs < sessionTimeoutMs ? MIN_ATTEMPTS * this.timing.answerLimitMs : undefined;
   }
 
   /** Calls the listener whenever the deadline has moved; returns a function that removes it. */

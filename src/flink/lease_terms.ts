@@ -1,7 +1,7 @@
 /** Whether and how the daemons of this host prepare for the loss of a host. */
 import { KEYS } from "../config/keys.ts";
 import { normalHost } from "../net/locality.ts";
-import { leaseBudget } from "../election/lease.ts";
+import { leaseBudget, urgentLimits } from "../election/lease.ts";
 import type { Application } from "./application.ts";
 import type { FlinkKind } from "./distribution.ts";
 import type { FlinkInstallation } from "./installation.ts";
@@ -43,12 +43,14 @@ export function changesZooKeeperSettings(application: Application | undefined): 
 /** The timing of the heartbeats. Each acknowledged one is valid for `validMs` after it was sent. */
 export function leaseTiming(
   leaseMs: number,
-): { validMs: number; intervalMs: number; answerLimitMs: number } {
+): { validMs: number; intervalMs: number; answerLimitMs: number; urgentTimeoutMs: number } {
   const budget = leaseBudget({ sessionTimeoutMs: leaseMs, tickTimeMs: leaseMs / 4 });
+  const validMs = leaseMs - budget.marginMs - REACTION_MS;
   return {
-    validMs: leaseMs - budget.marginMs - REACTION_MS,
+    validMs,
     intervalMs: budget.beatIntervalMs,
     answerLimitMs: budget.answerLimitMs,
+    urgentTimeoutMs: urgentLimits(validMs - budget.beatIntervalMs).timeoutMs,
   };
 }
 

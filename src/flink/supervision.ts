@@ -67,18 +67,11 @@ export async function superviseFlink(
   await using file = await takeOverSessionFile(sessionFile, { logger, signal });
   await using process = new FlinkProcess(daemon, { ...options, file });
   const { lease } = process;
-  // One dead server must not use up the lease.
-  const connectionTimeoutMs = Math.min(
-    zookeeper.connectionTimeoutMs,
-    lease?.timing.answerLimitMs ?? Infinity,
-  );
-  await using services = openZooKeeperServices(
-    { zookeeper: { ...zookeeper, connectionTimeoutMs } },
-    {
-      logger,
-      onSession: (session) => process.recordOwnSession(session),
-    },
-  );
+  await using services = openZooKeeperServices({ zookeeper }, {
+    logger,
+    onSession: (session) => process.recordOwnSession(session),
+    urgentTimeoutMs: () => lease?.urgentTimeoutMs(zookeeper.sessionTimeoutMs),
+  });
   const deletions = new LatestValue(0);
   await options.onStarted();
   const supervise = (signal: AbortSignal) =>

@@ -21,7 +21,7 @@ import type { StateService } from "./state/state_service.ts";
 import { addressRemovalOf, stopNeedsOf } from "../config/stop_needs.ts";
 import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
-import { reserveMs } from "../supervisor/lease_reserve.ts";
+import { longestStopGrace, reserveMs } from "../supervisor/lease_reserve.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
 import { diskPeers } from "./disk_peers.ts";
 import { openWatchdog } from "./open_watchdog.ts";
@@ -87,6 +87,7 @@ export async function openComponents(
   const recorder = configuration.highAvailability.mode.kind === "zookeeper"
     ? stack.use(await openSessionRecorder(options, { webuiPort, signal }))
     : undefined;
+  const configuredReserveMs = reserveMs(stopNeedsOf(configuration));
   const services = stack.use(
     await openServices({
       logger,
@@ -98,7 +99,9 @@ export async function openComponents(
       findFormerLeader: async (signal) => await state?.formerLeader?.obstacle(signal),
       controlsProgram: true,
       bootId: bootId(),
-      stopMs: reserveMs(stopNeedsOf(configuration)),
+      // The grace period is reduced if the servers grant a session that is too short for it.
+      stopMs: (terms): number =>
+        Math.min(watchdog?.reserveMs ?? configuredReserveMs, longestStopGrace(terms)),
       startedAt,
     }),
   );

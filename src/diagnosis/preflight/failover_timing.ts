@@ -136,7 +136,7 @@ function ticksFor(sessionTimeoutMs: number): number[] {
 
 /**
  * Followers notice a silent leader after `syncLimit` ticks. While they elect another, a client may wait for the lost
- * server once, for a quarter of its session timeout.
+ * server once, for at most a quarter of its session timeout.
  */
 export function outageMs(timing: Omit<Timing, "initLimit">): number {
   const { sessionTimeoutMs, tickTimeMs, syncLimit } = timing;

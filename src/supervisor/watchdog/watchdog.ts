@@ -86,6 +86,11 @@ export class Watchdog implements Disposable {
     return this.#fault.value ?? timeoutProblem(this.#timeoutMs, this.#options);
   }
 
+  /** The reserve of the lease, with the timeout that the device has accepted. */
+  get reserveMs(): number {
+    return reserveMs({ ...this.#options.needs, watchdogTimeoutMs: this.#timeoutMs });
+  }
+
   /** Tries again while the device or the hook fails. Rejects with the signal's reason. */
   async watch(signal: AbortSignal): Promise<never> {
     const pauses = backoff(CHECK_PAUSES);
@@ -98,7 +103,7 @@ export class Watchdog implements Disposable {
 
   /** Arms and feeds the device. The signal only interrupts the start: a planned stop can take long. */
   async arm(whole: Lease, signal: AbortSignal): Promise<ArmedWatchdog> {
-    const { path, needs, onArmed, logger } = this.#options;
+    const { path, onArmed, logger } = this.#options;
     if (this.problem) throw new Error(this.problem.reason);
     const device = this.#device!;
     const resetMs = resetWithinMs(this.#timeoutMs);
@@ -106,7 +111,7 @@ export class Watchdog implements Disposable {
     // The next leader need not wait for this disk.
     stack.defer(() => void onArmed(undefined));
     await abortable(onArmed(path), signal);
-    await untilLeft(whole, reserveMs({ ...needs, watchdogTimeoutMs: this.#timeoutMs }), signal);
+    await untilLeft(whole, this.reserveMs, signal);
     const lease = stack.use(new ShortenedLease(whole, resetMs));
     if (!this.#attempt(() => device.arm())) throw new Error(this.#fault.value!.reason);
     logger.info("watchdog armed", { path, timeoutMs: this.#timeoutMs });

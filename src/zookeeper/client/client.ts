@@ -71,6 +71,7 @@ export class ZooKeeper implements AsyncDisposable {
       servers,
       sessionTimeoutMs: options.sessionTimeoutMs ?? DEFAULTS.sessionTimeoutMs,
       connectTimeoutMs: options.connectTimeoutMs ?? DEFAULTS.connectTimeoutMs,
+      urgentTimeoutMs: options.urgentTimeoutMs,
       limits: {
         maxRequestBytes: options.maxRequestBytes ?? DEFAULTS.maxRequestBytes,
         maxResponseBytes: options.maxResponseBytes ?? DEFAULTS.maxResponseBytes,

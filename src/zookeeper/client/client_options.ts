@@ -53,6 +53,11 @@ export interface ClientOptions {
   sessionTimeoutMs?: number;
   /** Maximum time for TCP and the first response of one server. */
   connectTimeoutMs?: number;
+  /**
+   * Is called before each attempt to connect. While it returns a time, the pause and the timeouts of the attempt are
+   * shares of that time instead of the longer session timeout.
+   */
+  urgentTimeoutMs?: () => number | undefined;
   /** Authentications, executed on each connection in this order. */
   authentications?: readonly Authentication[];
   /** A SASL login, executed on each connection after the authentications. */

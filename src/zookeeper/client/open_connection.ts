@@ -39,6 +39,11 @@ export class NoResponseError extends Error {
   override name = "NoResponseError";
 }
 
+/** Why a step of an attempt to connect was given up. */
+export function silenceError(server: Server, ms: number): Error {
+  return new Error(`Server ${formatServer(server)} did not respond within ${ms} ms`);
+}
+
 /**
  * Opens a connection and performs the handshake. One timeout covers the name lookup, TCP and the
  * response, because a frozen server still accepts connections; the addresses of the server share it.
@@ -46,7 +51,7 @@ export class NoResponseError extends Error {
  */
 export function openConnection(options: ConnectionOptions): Promise<OpenedConnection> {
   const { server, timeoutMs, signal } = options;
-  const reason = new Error(`Server ${formatServer(server)} did not respond within ${timeoutMs} ms`);
+  const reason = silenceError(server, timeoutMs);
   return abortAfter({ ms: timeoutMs, reason, signal }, async (limited) => {
     const addresses = await abortable(options.resolveHost(server.hostname), limited);
     let failure: unknown = new Error(`Server ${server.hostname} has no address`);

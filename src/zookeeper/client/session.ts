@@ -12,6 +12,7 @@ import {
   openConnection,
   probeServer,
   restoreWatches,
+  silenceError,
 } from "./open_connection.ts";
 import type { Call } from "./pending_calls.ts";
 import { retryOnConnectionLoss } from "./retry.ts";
@@ -50,10 +51,12 @@ export class Session {
   #connection: Connection | undefined;
   #lastZxid = 0n;
   #closing: Promise<void> | undefined;
-  /** The last connection attempt reached a server, but got no response. */
+  /** What `urgentTimeoutMs` has returned for the current attempt. */
+  #urgentMs: number | undefined;
   #isFirstRound = true;
   /** How long the last socket took to open. */
   #openMs = Infinity;
+  /** The last connection attempt reached a server, but got no response. */
   #hadNoResponse = false;
   /** A server has refused `multiRead`. It is not sent again, because each refusal ends the connection. */
   #lacksMultiRead = false;
@@ -83,6 +86,15 @@ export class Session {
   get #timeoutMs(): number {
     if ("negotiatedTimeoutMs" in this.#state) return this.#state.negotiatedTimeoutMs;
     return this.#options.sessionTimeoutMs;
+  }
+
+  /** The time in which all servers are tried. */
+  get #roundMs(): number {
+    return Math.min(this.#timeoutMs, this.#urgentMs ?? Infinity);
+  }
+
+  get #attemptMs(): number {
+    return connectTimeoutFor(this.#roundMs, this.#servers.size);
   }
 
   /** Calls the listener on each change of state; returns a function that removes the listener. */
@@ -189,7 +201,8 @@ export class Session {
     const { signal } = this.#stop;
     let attempts = 0;
     while (!isFinal(this.#state)) {
-      const sessionTimeoutMs = this.#timeoutMs;
+      this.#urgentMs = this.#options.urgentTimeoutMs?.();
+      const sessionTimeoutMs = this.#roundMs;
       await sleep(reconnectPauseMs(attempts, this.#servers.size, { sessionTimeoutMs }), signal);
       if (signal.aborted) return;
       this.#isFirstRound = attempts < this.#servers.size;
@@ -200,7 +213,7 @@ export class Session {
 
   /** Connects once and waits until this connection ends; returns how long it was usable. */
   async #useOneConnection(server: Server, signal: AbortSignal): Promise<number> {
-    const slowAt = monotonicNow() + connectTimeoutFor(this.#timeoutMs, this.#servers.size) / 2;
+    const slowAt = monotonicNow() + this.#attemptMs / 2;
     const connection = await this.#establish(server, signal).catch((error) => {
       if (monotonicNow() > slowAt) this.#servers.avoidLast(this.#timeoutMs / 2);
       if (!signal.aborted) this.#attemptFailed(server, asError(error));
@@ -242,6 +255,7 @@ export class Session {
       const { sessionId: id, password } = response;
       this.#credentials = { id, password: password ?? NEW_SESSION.password };
       connection.start(response.timeoutMs);
+      using _ = this.#limitPreparation(connection, server);
       await this.#prepare(connection, login);
       if (!await this.#checkServer(connection, server)) return undefined;
       signal.throwIfAborted();
@@ -285,10 +299,10 @@ export class Session {
    */
   readonly #openSocket: OpenSocket = async (address, options) => {
     const { size } = this.#servers;
-    const ms = silentAfterMs(connectTimeoutFor(this.#timeoutMs, size), this.#openMs);
+    const ms = silentAfterMs(this.#attemptMs, this.#openMs);
     const startedAt = monotonicNow();
     const open = (signal: AbortSignal) => this.#options.openSocket(address, { ...options, signal });
-    const reason = new Error(`Server ${formatServer(address)} did not respond within ${ms} ms`);
+    const reason = silenceError(address, ms);
     try {
       const socket = await (this.#isFirstRound && size >= 3 && ms < Infinity
         ? abortAfter({ ms, reason, signal: options.signal }, open)
@@ -308,7 +322,6 @@ export class Session {
     const { connectTimeoutMs, sessionTimeoutMs, limits, resolveHost, onNotification } =
       this.#options;
     const { id, password } = this.#credentials;
-    const shareMs = connectTimeoutFor(this.#timeoutMs, this.#servers.size);
     return {
       server,
       request: {
@@ -320,7 +333,7 @@ export class Session {
         password,
         isReadOnlyAllowed: false,
       },
-      timeoutMs: Math.min(connectTimeoutMs, shareMs),
+      timeoutMs: Math.min(connectTimeoutMs, this.#attemptMs),
       limits,
       openSocket: this.#openSocket,
       explainClose: this.#admission.mayGiveUp ? this.#options.explainClose : undefined,
@@ -342,6 +355,14 @@ export class Session {
   #expire(connection: Connection): undefined {
     this.#change({ kind: "expired", sessionId: this.#credentials.id });
     connection.end(new Error("The session expired"));
+  }
+
+  /** The read timeout would notice too late that a server has become silent after its handshake. */
+  #limitPreparation(connection: Connection, server: Server): Disposable | undefined {
+    if (this.#urgentMs === undefined) return undefined;
+    const ms = this.#attemptMs;
+    const timer = setTimeout(() => connection.end(silenceError(server, ms)), ms);
+    return { [Symbol.dispose]: () => clearTimeout(timer) };
   }
 
   // No other request may be pending during authentication (ZOOKEEPER-3937).

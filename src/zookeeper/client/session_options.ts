@@ -28,6 +28,7 @@ export interface SessionOptions {
   servers: readonly Server[];
   sessionTimeoutMs: number;
   connectTimeoutMs: number;
+  urgentTimeoutMs?: () => number | undefined;
   limits: FrameLimits;
   authentications: readonly Authentication[];
   login?: Login;

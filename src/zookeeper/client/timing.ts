@@ -9,7 +9,8 @@ export interface ConnectionTimeouts {
   pingAfterMs: number;
 }
 
-const MIN_ATTEMPTS = 4;
+/** At least this many attempts to connect fit into a session timeout. */
+export const MIN_ATTEMPTS = 4;
 const MAX_PING_AFTER_MS = 10_000;
 const MAX_RECONNECT_PAUSE_MS = 500;
 const MIN_RECONNECT_PAUSE_MS = 20;

@@ -7,6 +7,7 @@ import {
 } from "../../../../src/zookeeper/mod.ts";
 import { FakeServer } from "../../../support/wire/fake_server.ts";
 import { eventFrame, failsWith, replyFrame } from "../../../support/wire/frames.ts";
+import { HeldTimeouts } from "./held_timeouts.ts";
 import { serverAndSession, startSession } from "./opened_session.ts";
 import { reached, traceStates } from "../../../support/session_trace.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
@@ -318,3 +319,17 @@ for (
     assert.equal(server.acceptedCount, 2);
   });
 }
+
+Deno.test("an urgent attempt leaves a server that becomes silent after its handshake", async () => {
+  using timeouts = new HeldTimeouts(1234);
+  await using server = FakeServer.start();
+  await using _ = startSession(server, {
+    sessionTimeoutMs: 600_000,
+    urgentTimeoutMs: () => 4 * 1234,
+    authentications: [digestAuthentication("user", "secret")],
+  });
+  const silent = await server.establish({ timeoutMs: 600_000 });
+  await silent.request();
+  timeouts.expire();
+  await silent.ended;
+});
