@@ -33,6 +33,8 @@ export interface Settings extends LeaseTerms {
   isFailsafe: boolean;
   hasTokens: boolean;
   masterCount: number;
+  /** How long before the end of its lease a leader begins to stop; by default, the default grace period. */
+  reserveMs?: number;
   priorities?: Readonly<Record<string, number>>;
   failbackDelayMs?: number;
   coolDownMs?: number;

@@ -96,9 +96,18 @@ export class Master {
     return this.fitness.defects.some(({ reason }) => reason.startsWith("it gave up"));
   }
 
+  /** The ZooKeeper server to which it is connected. */
+  get server(): string | undefined {
+    const connection = this.services?.connection.value;
+    return connection?.kind === "connected" ? connection.server.split(":")[0] : undefined;
+  }
+
   get stopGraceMs(): number {
     const { settings } = this.cluster;
-    return Math.min(settings.sessionTimeoutMs / 4, longestStopGrace(settings));
+    return Math.min(
+      settings.reserveMs ?? settings.sessionTimeoutMs / 4,
+      longestStopGrace(settings),
+    );
   }
 
   /** Whether this address was in its conf/masters all the time. */
@@ -226,6 +235,7 @@ export class Master {
       logger: this.#logger,
       startedAt: new Date(0),
       controlsProgram: !this.isOld,
+      stopMs: () => this.stopGraceMs,
       openSocket: ensemble.socketsFor(this.actor),
       onSession: ({ id }) => this.#sessionId = id,
       fitness: this.isOld ? undefined : this.fitness,

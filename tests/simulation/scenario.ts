@@ -12,24 +12,32 @@ const DEFAULTS: Settings = {
   masterCount: 3,
 };
 
+type Act = (
+  cluster: Cluster,
+  world: World,
+  masters: Record<"a" | "b" | "c", Master>,
+) => Promise<void>;
+
 /** Starts masters in the order a, b, c. The cluster checks the guarantees all the time. */
-export function scenario(
-  name: string,
-  act: (cluster: Cluster, world: World, masters: Record<"a" | "b" | "c", Master>) => Promise<void>,
-  settings: Partial<Settings> = {},
-): void {
-  Deno.test(name, async () => {
-    using world = new World(1);
-    const cluster = new Cluster(world, { ...DEFAULTS, ...settings });
-    try {
-      for (const host of HOSTS.slice(0, cluster.settings.masterCount)) {
-        cluster.start(host);
-        await world.run(1000);
-      }
-      await act(cluster, world, Object.fromEntries(cluster.masters) as Parameters<typeof act>[2]);
-    } catch (error) {
-      console.log(world.trace.join("\n"));
-      throw error;
+export function scenario(name: string, act: Act, settings: Partial<Settings> = {}): void {
+  Deno.test(name, () => runScenario(act, settings));
+}
+
+/** One run of a scenario, for tests that have several. */
+export async function runScenario(
+  act: Act,
+  { seed = 1, ...settings }: Partial<Settings> & { seed?: number },
+): Promise<void> {
+  using world = new World(seed);
+  const cluster = new Cluster(world, { ...DEFAULTS, ...settings });
+  try {
+    for (const host of HOSTS.slice(0, cluster.settings.masterCount)) {
+      cluster.start(host);
+      await world.run(1000);
     }
-  });
+    await act(cluster, world, Object.fromEntries(cluster.masters) as Parameters<Act>[2]);
+  } catch (error) {
+    console.log(world.trace.join("\n"));
+    throw error;
+  }
 }

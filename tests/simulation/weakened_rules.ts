@@ -107,6 +107,16 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["this.#seen.at + leaseMs", "this.#seen.at + leaseMs / 2"],
     scenario: "is evicted only after its lease",
   },
+  "a write waits for a share of the session": {
+    file: "heartbeat.ts",
+    replace: ["this.urgentLimits?.answerLimitMs ?? ", ""],
+    scenario: "with a unit or hook",
+  },
+  "an attempt to connect waits for a share of the session": {
+    file: "lease.ts",
+    replace: ["{ timeoutMs, ", "{ timeoutMs: Infinity, "],
+    scenario: "a second silent server",
+  },
   "a host in maintenance may keep the others waiting": {
     file: "../state/files/handover.ts",
     replace: ["master) !== undefined", "master) === null"],
@@ -266,7 +276,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
 };
 
 export const VIOLATION =
-  /(two commands are active|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|the disk is not safe|files are lost|no working leader|clients are not served|moves do not become rare|a leader is unpublished|two hosts have an address|restart delays are ignored|An invariant is violated).*/;
+  /(two commands are active|a healthy command is stopped|took over during a pause|leads in maintenance|although it is stopped|leadership flaps|the disk is not safe|files are lost|no working leader|clients are not served|moves do not become rare|a leader is unpublished|two hosts have an address|restart delays are ignored|An invariant is violated).*/;
 
 /** Runs Deno in this directory with an import map that replaces one module; returns its output. */
 export async function runWeakened(
@@ -285,6 +295,7 @@ export async function runWeakened(
     );
     const imports = {
       valibot: config.imports.valibot,
+      yaml: config.imports.yaml,
       "#zookeeper": import.meta.resolve("#zookeeper"),
       [original.href]: pathToFileURL(copy),
     };
