@@ -4,7 +4,8 @@
  *
  * The rules:
  * 1. Each heartbeat of a leader writes its heartbeat node, and checks its latch node in the same transaction. The
- *    data contain T, the session timeout from which its lease is calculated. T never grows.
+ *    data contain T, the session timeout from which its lease is calculated. T never grows. The servers may keep
+ *    the session for longer.
  * 2. A standby reads version v of that node, and has the reply at the time s. It evicts no earlier than s + T, in a
  *    transaction that requires version v.
  *
@@ -13,15 +14,15 @@
  *    has committed each acknowledged heartbeat before the eviction; any later one fails.
  * b. The eviction has found version v, so each of them has written v or an earlier version, and was sent before s.
  *    A server that lags can show an old v, but then the eviction fails.
- * c. A lease ends at least its margin before T has passed since the last acknowledged write was sent (lease.ts). That
- *    is before s + T, also if the clock of the standby is 0.1 % faster.
+ * c. A lease ends at least its margin before T has passed since the last acknowledged write was sent (lease.ts,
+ *    bound B). That is before s + T, also if the clock of the standby is 0.1 % faster.
  *
  * The expiry of a session guarantees no more than that. So what follows is unchanged:
  * - The next candidate checks for a pause, for maintenance and for its promises when it is first. Promises may extend
  *   a leadership beyond its lease, and their proof needs only that the latch node lasts as long as the lease.
  * - A living master that holds back its release, because a process survives or its after-stop hook fails, continues
- *   its heartbeats and is not evicted. If it is dead, and its guard refuses the release, it is evicted no earlier than
- *   its session could have expired. The lease reserves the timeout of the hook.
+ *   its heartbeats and is not evicted. If it is dead, and its guard refuses the release, it is evicted only after its
+ *   lease. The lease reserves the timeout of the hook.
  * - The session itself stays open. Its owner may be alive, and then joins the election again.
  *
  * Assumptions: those of lease.ts and promises.ts. Nobody else writes the heartbeat node, or deletes it without the latch

@@ -1,5 +1,5 @@
 /**
- * Calculates until when a ZooKeeper session is guaranteed to exist, from acknowledged writes alone.
+ * Calculates until when a master's latch node is guaranteed to exist, from acknowledged writes alone.
  * Pings, reads and `sync` prove nothing: a follower without a connection to the ensemble's leader
  * continues to answer them for seconds after that leader has expired the session. All times are
  * those of one monotonic clock.
@@ -22,6 +22,19 @@
  * leader, and a resumed session is validated, and touched, by the leader itself (LearnerHandler,
  * REVALIDATE). A server closes its client connections when it loses its leader, so the same leader
  * commits all writes of a connection: any of them proves the touch by the handshake.
+ *
+ * A latch node ends with its session, or by an eviction. A master may have a session of T + X, but
+ * publish only T, after which it is evicted. Everything else calls T the session timeout. The lease
+ * ends its margin before the earlier of two bounds:
+ * A. `sentAt` of the anchor + T + X. By the rule, the session has not expired before. T and X are each
+ *    the least of all connections, so no server has granted less than their sum.
+ * B. `sentAt` of the last write + T. Nobody evicts before that (eviction.ts), and it is all that
+ *    failsafe mode assumes about the length of a lease.
+ * Both hold for each acknowledged write, whatever follows it, so the latest such deadline is valid.
+ *
+ * Without X, A is the earlier bound, and only two writes in a row keep the anchor young. If X covers
+ * the age of the anchor, B is the earlier one, and single writes at twice the interval keep the same
+ * `heldMs`. Safety does not depend on that rhythm.
  * @module
  */
 import { invariant } from "../base/invariant.ts";
