@@ -20,6 +20,7 @@ import { Heartbeat, type HeartbeatObserver } from "../election/heartbeat.ts";
 import type { LatchLeadership } from "../election/latch_leadership.ts";
 import { electionLayout } from "../election/layout.ts";
 import type { LeaderInformation, Leadership } from "../election/leadership.ts";
+import { wantedExtensionMs } from "../election/lease.ts";
 import { followLeader } from "../election/leader_retrieval.ts";
 import { asError, type Logger } from "../base/log/logger.ts";
 import { monotonicNow } from "../base/clock.ts";
@@ -257,10 +258,13 @@ class ZooKeeperServices implements HighAvailabilityServices {
   }
 
   #open(): ZooKeeper {
-    const { openSocket } = this.#options;
+    const { openSocket, master } = this.#options;
+    // Only another master evicts this one. Any other successor has to wait for the expiry.
+    const canBeEvicted = master !== undefined && master.masterCount.value > 1;
     let isKnown = false;
     const zk = new ZooKeeper(this.#configuration.quorum, {
       ...clientOptions(this.#configuration),
+      extensionMs: canBeEvicted ? wantedExtensionMs(this.#configuration) : 0,
       urgentTimeoutMs: this.#options.urgentTimeoutMs ??
         (() => this.#heartbeat?.heartbeat.urgentLimits?.timeoutMs),
       // `explainClose` would open real sockets to the addresses of a simulated network.

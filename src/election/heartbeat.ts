@@ -18,6 +18,7 @@ import type { ElectionLayout } from "./layout.ts";
 import {
   acknowledged,
   type AcknowledgedWrite,
+  countsFromLastWrite,
   type Lease,
   leaseBudget,
   type LeaseTerms,
@@ -203,7 +204,7 @@ export class Heartbeat implements AsyncDisposable {
   }
 
   /**
-   * A heartbeat consists of two writes, because the second can prove the first one (see
+   * A heartbeat has up to two writes, because the second can prove the first one (see
    * `lease.ts`). `confirm()` waits for the second, since the first extends the lease of a standby
    * only a little; but not if the lease is long anyway, as after the heartbeat by which a standby
    * confirms a switchover.
@@ -212,8 +213,17 @@ export class Heartbeat implements AsyncDisposable {
     const pending = [...this.#confirmations.keys()];
     const { sessionTimeoutMs } = this.#lease;
     const { beatIntervalMs } = leaseBudget(this.#lease);
-    if (await this.#write(signal)) this.#confirm(pending, { leftMs: sessionTimeoutMs / 2 });
+    if (await this.#write(signal)) {
+      this.#confirm(pending, { leftMs: sessionTimeoutMs / 2 });
+      if (!this.#needsSecondWrite()) return;
+    }
     if (await this.#write(signal)) this.#confirm(pending, { leftMs: beatIntervalMs });
+  }
+
+  #needsSecondWrite(): boolean {
+    if (this.#confirmations.size > 0 || this.#lease.extensionMs === 0) return true;
+    // A standby needs only an anchor, which the writes of its election will prove.
+    return this.#latch !== undefined && !countsFromLastWrite(this.#lease);
   }
 
   /** Resolves pending `confirm()` calls if more than `leftMs` of the lease is left. */
@@ -300,7 +310,7 @@ export class Heartbeat implements AsyncDisposable {
   #renew(write: AcknowledgedWrite): void {
     const { deadline } = this.#lease;
     this.#lease = acknowledged(this.#lease, write);
-    // Usually only the second write of a heartbeat moves it.
+    // Of two writes in a row, usually only the second moves it.
     if (this.#lease.deadline !== deadline) this.#tell();
   }
 
@@ -324,9 +334,7 @@ export class Heartbeat implements AsyncDisposable {
 
   /** Waits for the interval, or until anything changes. */
   async #pause(signal: AbortSignal): Promise<void> {
-    const { beatIntervalMs, standbyIntervalMs } = leaseBudget(this.#lease, this.#stopMs);
-    const intervalMs = this.#latch === undefined ? standbyIntervalMs : beatIntervalMs;
-    const timer = setTimeout(this.#changes.notify, Math.ceil(intervalMs));
+    const timer = setTimeout(this.#changes.notify, Math.ceil(this.#pauseMs()));
     try {
       await this.#changes.next(signal);
     } finally {
@@ -334,11 +342,21 @@ export class Heartbeat implements AsyncDisposable {
     }
   }
 
+  #pauseMs(): number {
+    const lease = this.#lease;
+    const budget = leaseBudget(lease, this.#stopMs);
+    if (this.#latch === undefined) return budget.standbyIntervalMs;
+    if (!countsFromLastWrite(lease)) return budget.beatIntervalMs;
+    const dueAt = lease.writes.at(-1)!.sentAt + budget.singleIntervalMs;
+    // After a shorter pause, the next write could not be a relay.
+    return Math.max(budget.beatIntervalMs, dueAt - monotonicNow());
+  }
+
   #follow(state: SessionState): void {
     if (state.kind !== "connected") return;
-    const { attachSentAt: sentAt, negotiatedTimeoutMs: sessionTimeoutMs } = state;
+    const { attachSentAt: sentAt, negotiatedTimeoutMs: sessionTimeoutMs, extensionMs } = state;
     if (sessionTimeoutMs < this.#lease.sessionTimeoutMs) this.#compareTicks(sessionTimeoutMs);
-    this.#lease = reconnected(this.#lease, { sentAt, sessionTimeoutMs });
+    this.#lease = reconnected(this.#lease, { sentAt, sessionTimeoutMs, extensionMs });
     this.#tell();
   }
 

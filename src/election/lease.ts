@@ -58,6 +58,8 @@ export interface LeaseBudget {
    * writes.
    */
   beatIntervalMs: number;
+  /** A leader's interval between the sending of single writes, while `countsFromLastWrite()`. */
+  singleIntervalMs: number;
   /**
    * The interval of standbys: they need a valid lease when their turn comes, but not a long one.
    */
@@ -77,16 +79,18 @@ export interface LeaseBudget {
 /** A lease, and the writes from which it can be extended; immutable. */
 export interface Lease {
   /**
-   * Until when the session is guaranteed to exist, minus the margin; -Infinity before the first
+   * Until when neither expiry nor eviction is possible, minus the margin; -Infinity before the first
    * proof.
    */
   readonly deadline: number;
   readonly tickTimeMs: number;
-  /** The shortest timeout that the session was ever granted. */
+  /** T of the proof: the shortest timeout that the session was ever granted, without the extension. */
   readonly sessionTimeoutMs: number;
+  /** X of the proof: the shortest extension that it was ever granted. */
+  readonly extensionMs: number;
   /** The time just before the ConnectRequest of the current connection was sent. */
   readonly attachSentAt: number;
-  /** The writes of this connection that can still become an anchor, in order. */
+  /** The writes of this connection from the anchor on, in order. */
   readonly writes: readonly AcknowledgedWrite[];
 }
 
@@ -123,6 +127,7 @@ export function leaseBudget(terms: LeaseTerms, stopMs = 0): LeaseBudget {
   return {
     marginMs,
     beatIntervalMs,
+    singleIntervalMs: 2 * beatIntervalMs,
     standbyIntervalMs: Math.max(beatIntervalMs, standbyMs),
     // The rest of the lease is needed to find another server.
     answerLimitMs: Math.min(sessionTimeoutMs / 3, Math.max(sessionTimeoutMs / 10, heldMs / 2)),
@@ -152,6 +157,7 @@ export function newLease(tickTimeMs: number): Lease {
     deadline: -Infinity,
     tickTimeMs,
     sessionTimeoutMs: Infinity,
+    extensionMs: Infinity,
     attachSentAt: -Infinity,
     writes: [],
   };
@@ -164,13 +170,14 @@ export function newLease(tickTimeMs: number): Lease {
  */
 export function reconnected(
   lease: Lease,
-  attachment: { sentAt: number; sessionTimeoutMs: number },
+  attachment: { sentAt: number; sessionTimeoutMs: number; extensionMs?: number },
 ): Lease {
   const { sentAt } = attachment;
   // A follower may still forward a touch with an earlier, shorter timeout, and a new leader starts
   // with the timeout with which the session was created.
   const sessionTimeoutMs = Math.min(lease.sessionTimeoutMs, attachment.sessionTimeoutMs);
-  const renewed = { ...lease, sessionTimeoutMs, attachSentAt: sentAt, writes: [] };
+  const extensionMs = Math.min(lease.extensionMs, attachment.extensionMs ?? 0);
+  const renewed = { ...lease, sessionTimeoutMs, extensionMs, attachSentAt: sentAt, writes: [] };
   return { ...renewed, deadline: Math.min(lease.deadline, provenUntil(renewed, sentAt)) };
 }
 
@@ -184,13 +191,31 @@ export function acknowledged(lease: Lease, write: AcknowledgedWrite): Lease {
     "a write follows its handshake, and its acknowledgement follows the write",
   );
   const anchorSentAt = newestAnchor(lease, write);
-  const writes = [...lease.writes, write].filter(({ sentAt }) => sentAt > anchorSentAt);
-  const deadline = Math.max(lease.deadline, provenUntil(lease, anchorSentAt));
+  const writes = [...lease.writes, write].filter(({ sentAt }) => sentAt >= anchorSentAt);
+  const beforeExpiry = provenUntil(lease, anchorSentAt + lease.extensionMs);
+  const beforeEviction = provenUntil(lease, write.sentAt);
+  const deadline = Math.max(lease.deadline, Math.min(beforeExpiry, beforeEviction));
   invariant(
     deadline < write.sentAt + lease.sessionTimeoutMs,
     "a lease ends within one session timeout after its last write was sent",
   );
   return { ...lease, writes, deadline };
+}
+
+/** Whether the lease has reached bound B, so that a second write would add nothing. */
+export function countsFromLastWrite(lease: Lease): boolean {
+  const last = lease.writes.at(-1);
+  return lease.extensionMs > 0 && last !== undefined &&
+    lease.deadline >= provenUntil(lease, last.sentAt);
+}
+
+/**
+ * The extension to request. The anchor of a single write is two intervals older; another half is for late timers and
+ * slow writes. Whatever waits for an expiry takes that much longer, so a session of few ticks is not extended.
+ */
+export function wantedExtensionMs(terms: LeaseTerms): number {
+  const extensionMs = Math.ceil(2.5 * leaseBudget(terms).singleIntervalMs);
+  return extensionMs <= terms.sessionTimeoutMs / 4 ? extensionMs : 0;
 }
 
 function newestAnchor(lease: Lease, last: AcknowledgedWrite): number {

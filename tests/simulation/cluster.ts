@@ -35,6 +35,7 @@ export interface Settings extends LeaseTerms {
   masterCount: number;
   /** How long before the end of its lease a leader begins to stop; by default, the default grace period. */
   reserveMs?: number;
+  maxSessionTimeoutMs?: number;
   priorities?: Readonly<Record<string, number>>;
   failbackDelayMs?: number;
   coolDownMs?: number;
@@ -96,7 +97,7 @@ export class Cluster {
     this.priorities = { ...settings.priorities };
     this.configured = HOSTS.slice(0, settings.masterCount);
     this.network = new Network(world);
-    this.ensemble = new Ensemble(this.network, settings.tickTimeMs);
+    this.ensemble = new Ensemble(this.network, settings.tickTimeMs, settings.maxSessionTimeoutMs);
     this.ips = IPS.slice(0, settings.addressCount ?? 0);
     makeDeterministic(world);
     this.files = settings.hasFiles ? new SavedFiles(this) : undefined;

@@ -88,7 +88,11 @@ export class Ensemble {
   #lastSessionId = 0n;
   #hadQuorum = true;
 
-  constructor(readonly network: Network, readonly tickTimeMs: number) {
+  constructor(
+    readonly network: Network,
+    readonly tickTimeMs: number,
+    readonly maxSessionTimeoutMs = Infinity,
+  ) {
     this.#world = network.world;
     this.actor = new Actor(this.#world, "zookeeper");
     this.#ping(true);
@@ -137,6 +141,14 @@ export class Ensemble {
         this.#sessions.set(sessionId, { timeoutMs, touchedAt: this.#world.now });
       }
     });
+  }
+
+  get transactionCount(): number {
+    return Number(this.#newest().lastZxid);
+  }
+
+  get sessionTimeoutsMs(): number[] {
+    return Array.from(this.#sessions.values(), ({ timeoutMs }) => timeoutMs);
   }
 
   /** The data of a node, read without a session. */
@@ -244,14 +256,15 @@ export class Ensemble {
     const request = readConnectRequest(frame);
     if (server.database.lastZxid < request.lastZxidSeen) return connection.close();
     const sessionId = request.sessionId || ++this.#lastSessionId;
-    const granted = { timeoutMs: request.timeoutMs, sessionId, password: new Uint8Array(16) };
+    const timeoutMs = Math.min(request.timeoutMs, this.maxSessionTimeoutMs);
+    const granted = { timeoutMs, sessionId, password: new Uint8Array(16) };
     if (request.sessionId === 0n) {
       this.#commit({ operation: OpCode.createSession, body: granted }, sessionId, server);
     } else if (!this.#sessions.has(sessionId)) {
       connection.send(connectResponseFrame(SESSION_EXPIRED, request));
       return connection.close();
     }
-    this.#sessions.set(sessionId, { timeoutMs: request.timeoutMs, touchedAt: this.#world.now });
+    this.#sessions.set(sessionId, { timeoutMs, touchedAt: this.#world.now });
     this.#disconnect(sessionId);
     connection.requester.sessionId = sessionId;
     connection.send(connectResponseFrame(granted, request));

@@ -140,6 +140,8 @@ export async function simulate(seed: number): Promise<Run> {
     masterCount: world.pick([1, 2, 2, 3, 3, 3, 5]),
     priorities: Object.fromEntries(HOSTS.map((host) => [host, world.pick(PRIORITIES)])),
     failbackDelayMs: world.pick([undefined, 1000, 2 * sessionTimeoutMs]),
+    // Some servers grant no extension, or only a part of it.
+    maxSessionTimeoutMs: [sessionTimeoutMs, sessionTimeoutMs + tickTimeMs][seed % 7],
     hasHostCheck: seed % 3 !== 0,
     requiresState: world.chance(0.4),
     addressCount,

@@ -107,6 +107,16 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ["this.#seen.at + leaseMs", "this.#seen.at + leaseMs / 2"],
     scenario: "is evicted only after its lease",
   },
+  "only the eviction limits a lease": {
+    file: "lease.ts",
+    replace: ["Math.min(beforeExpiry, beforeEviction)", "beforeEviction"],
+    scenario: "a lease ends before the expiry",
+  },
+  "only the expiry limits a lease": {
+    file: "lease.ts",
+    replace: ["Math.min(beforeExpiry, beforeEviction)", "beforeExpiry"],
+    scenario: "a lease ends before the eviction",
+  },
   "a write waits for a share of the session": {
     file: "heartbeat.ts",
     replace: ["this.urgentLimits?.answerLimitMs ?? ", ""],

@@ -72,13 +72,15 @@ export class LeaderHeartbeat implements ObservedHeartbeat {
 
   get missedMs(): number {
     if (this.silentSince !== undefined) return 0;
-    const sessionTimeoutMs = this.#read!.connection.negotiatedTimeoutMs;
-    const { beatIntervalMs } = leaseBudget({
+    const { negotiatedTimeoutMs: sessionTimeoutMs, extensionMs } = this.#read!.connection;
+    const { beatIntervalMs, singleIntervalMs } = leaseBudget({
       sessionTimeoutMs,
       tickTimeMs: this.#options.tickTimeMs,
     });
+    // The servers grant the leader the same session as this master.
+    const intervalMs = extensionMs ? singleIntervalMs : beatIntervalMs;
     const ageMs = this.#now() - Math.max(this.#heartbeats!.witnessed!.at, this.failsafeServedAt);
-    return ageMs > beatIntervalMs + BEAT_LATENCY_MS ? Math.round(ageMs) : 0;
+    return ageMs > intervalMs + BEAT_LATENCY_MS ? Math.round(ageMs) : 0;
   }
 
   get failsafeServedAt(): number {

@@ -70,6 +70,7 @@ export class ZooKeeper implements AsyncDisposable {
     this.#session = new Session({
       servers,
       sessionTimeoutMs: options.sessionTimeoutMs ?? DEFAULTS.sessionTimeoutMs,
+      extensionMs: options.extensionMs ?? 0,
       connectTimeoutMs: options.connectTimeoutMs ?? DEFAULTS.connectTimeoutMs,
       urgentTimeoutMs: options.urgentTimeoutMs,
       limits: {

@@ -51,6 +51,8 @@ export interface NodeData {
 export interface ClientOptions {
   /** Requested time after which the server expires a silent session; the server may limit it. */
   sessionTimeoutMs?: number;
+  /** Is requested in addition to the session timeout. It delays the expiry, but no timeout of this client. */
+  extensionMs?: number;
   /** Maximum time for TCP and the first response of one server. */
   connectTimeoutMs?: number;
   /**

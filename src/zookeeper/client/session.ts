@@ -24,7 +24,12 @@ import {
   type SessionChange,
   type SessionState,
 } from "./session_state.ts";
-import { connectTimeoutFor, reconnectPauseMs, silentAfterMs } from "./timing.ts";
+import {
+  connectTimeoutFor,
+  grantedExtensionMs,
+  reconnectPauseMs,
+  silentAfterMs,
+} from "./timing.ts";
 import { operations } from "../wire/operations.ts";
 import type { Acl, ConnectResponse } from "../wire/records.ts";
 import { abortable } from "../../base/async/abortable.ts";
@@ -246,6 +251,8 @@ export class Session {
     await this.#probeFirst(options);
     const { connection, response, sentAt } = await openConnection(options);
     this.#hadNoResponse = false;
+    const extensionMs = grantedExtensionMs(response.timeoutMs, this.#options);
+    const negotiatedTimeoutMs = response.timeoutMs - extensionMs;
     const end = () => connection.end(new Error("The session was closed"));
     signal.addEventListener("abort", end, { once: true });
     connection.ended.then(() => signal.removeEventListener("abort", end));
@@ -254,7 +261,7 @@ export class Session {
       if (!this.#isResumed(response)) return this.#expire(connection);
       const { sessionId: id, password } = response;
       this.#credentials = { id, password: password ?? NEW_SESSION.password };
-      connection.start(response.timeoutMs);
+      connection.start(negotiatedTimeoutMs);
       using _ = this.#limitPreparation(connection, server);
       await this.#prepare(connection, login);
       if (!await this.#checkServer(connection, server)) return undefined;
@@ -263,7 +270,7 @@ export class Session {
       const isRefused = isZkError(thrown, "ConnectionLoss") && thrown.cause instanceof RefusedError;
       const error = asError(isRefused ? thrown.cause : thrown);
       connection.end(error);
-      if (response.timeoutMs > 0) this.#connectionFailed(error, response.timeoutMs);
+      if (negotiatedTimeoutMs > 0) this.#connectionFailed(error, negotiatedTimeoutMs);
       throw error;
     }
     this.#connection = connection;
@@ -275,7 +282,8 @@ export class Session {
     this.#change({
       kind: "connected",
       sessionId: response.sessionId,
-      negotiatedTimeoutMs: response.timeoutMs,
+      negotiatedTimeoutMs,
+      ...extensionMs > 0 && { extensionMs },
       server: formatServer(server),
       attachSentAt: sentAt,
     });
@@ -328,7 +336,7 @@ export class Session {
         protocolVersion: 0,
         lastZxidSeen: this.#lastZxid,
         // Each connection negotiates its own timeout.
-        timeoutMs: sessionTimeoutMs,
+        timeoutMs: sessionTimeoutMs + this.#options.extensionMs,
         sessionId: id,
         password,
         isReadOnlyAllowed: false,

@@ -27,6 +27,7 @@ export type SessionEvent =
 export interface SessionOptions {
   servers: readonly Server[];
   sessionTimeoutMs: number;
+  extensionMs: number;
   connectTimeoutMs: number;
   urgentTimeoutMs?: () => number | undefined;
   limits: FrameLimits;

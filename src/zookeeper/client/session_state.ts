@@ -17,8 +17,10 @@ export type SessionState =
 export interface Connected {
   /** The id of the session. */
   sessionId: bigint;
-  /** The session timeout that the server granted for this connection. */
+  /** The session timeout that the server granted for this connection, without the extension. */
   negotiatedTimeoutMs: number;
+  /** The part of the requested extension that it granted, if any. */
+  extensionMs?: number;
   /** The connected server, `host:port`. */
   server: string;
   /**

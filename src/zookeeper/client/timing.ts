@@ -24,6 +24,15 @@ export function connectionTimeouts(negotiatedTimeoutMs: number): ConnectionTimeo
   return { readTimeoutMs, pingAfterMs: Math.min(pingAfterMs, MAX_PING_AFTER_MS) };
 }
 
+/** The extension in a granted timeout. More than was requested is the server's minimum, which it would grant anyway. */
+export function grantedExtensionMs(
+  grantedMs: number,
+  requested: { sessionTimeoutMs: number; extensionMs: number },
+): number {
+  const surplusMs = grantedMs - requested.sessionTimeoutMs;
+  return surplusMs > 0 && surplusMs <= requested.extensionMs ? surplusMs : 0;
+}
+
 /**
  * The time for TCP and the ConnectResponse of one server, so that all servers can be tried within
  * the session timeout. Even a single server is tried several times, because while it starts it may

@@ -24,12 +24,12 @@ function assertFigures(msAfterPhrase: Record<string, number>): void {
 
 Deno.test("the first time line has the timing of init with a unit", () => {
   const timing = planTiming(new Map([[KEYS.jobmanagerUnits.name, "nginx"]]));
-  const { heldMs, marginMs, beatIntervalMs } = leaseBudget(timing);
+  const { heldMs, marginMs, singleIntervalMs } = leaseBudget(timing);
   assert.deepEqual(UNIT_AXIS, [timing.toleratedMs, heldMs, timing.sessionTimeoutMs]);
   assertFigures({
     "the session timeout is": timing.sessionTimeoutMs,
     "margin of": marginMs,
-    "intervals of": beatIntervalMs,
+    "interval of": singleIntervalMs,
     "That leaves": heldMs,
 
     "a stall of about": Math.floor(timing.toleratedMs / 100) * 100,

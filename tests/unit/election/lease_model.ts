@@ -1,11 +1,16 @@
-import { type AcknowledgedWrite, type Lease, leaseBudget } from "../../../src/election/lease.ts";
+import {
+  type AcknowledgedWrite,
+  type Lease,
+  leaseBudget,
+  type reconnected,
+} from "../../../src/election/lease.ts";
 import type { RandomSource } from "../../support/random_source.ts";
 import { Member, type ModelState, Stream, Term, Timeline } from "./quorum_model.ts";
 
 /** The client's rule for its lease: the real one, or one that is too weak. */
 export interface Rule {
   start: (tickTimeMs: number) => Lease;
-  reconnected: (lease: Lease, attachment: { sentAt: number; sessionTimeoutMs: number }) => Lease;
+  reconnected: typeof reconnected;
   acknowledged: (lease: Lease, write: AcknowledgedWrite) => Lease;
 }
 
@@ -23,11 +28,14 @@ const TIMEOUTS_MS = [2000, 4000, 10_000];
 
 /**
  * Simulates one client and three servers with random delays, partitions and leader changes until
- * the session expires, and compares the client's deadline with the actual expiry.
+ * the session expires, and compares the client's deadline with the actual expiry. A share of the
+ * session may be an extension.
  */
-export function runModel(random: RandomSource, rule: Rule): Outcome {
+export function runModel(random: RandomSource, rule: Rule, extendedShare = 0): Outcome {
   const sessionTimeoutMs = TIMEOUTS_MS[random.below(TIMEOUTS_MS.length)]!;
-  const tickTimeMs = sessionTimeoutMs / (2 + random.below(4));
+  const extensionMs = extendedShare * sessionTimeoutMs;
+  const tickTimeMs = (sessionTimeoutMs - extensionMs) / (2 + random.below(4));
+  const terms = { sessionTimeoutMs: sessionTimeoutMs - extensionMs, tickTimeMs };
   const timeline = new Timeline();
   const model: ModelState = {
     timeline,
@@ -37,7 +45,10 @@ export function runModel(random: RandomSource, rule: Rule): Outcome {
     expiredAt: undefined,
   };
   const ensemble = new Ensemble(model);
-  const client = new Client(model, ensemble, rule);
+  const client = new Client(model, ensemble, {
+    ...rule,
+    reconnected: (lease, { sentAt }) => rule.reconnected(lease, { ...terms, sentAt, extensionMs }),
+  });
   client.connect();
   const breaks = random.below(4);
   for (let count = 0; count < breaks; count++) {
@@ -48,7 +59,7 @@ export function runModel(random: RandomSource, rule: Rule): Outcome {
   // Earlier acknowledgements may still be in transit.
   const expiredAt = model.expiredAt!;
   timeline.runUntil(() => timeline.now > expiredAt + sessionTimeoutMs, 50 * sessionTimeoutMs);
-  const { marginMs } = leaseBudget({ sessionTimeoutMs, tickTimeMs });
+  const { marginMs } = leaseBudget(terms);
   const spareMs = expiredAt - client.believedUntil;
   return { spareMs, marginMs, isClockTrue: client.clockRate === 1 };
 }

@@ -61,3 +61,11 @@ for (
     assert.fail(`no run was unsafe: ${random.seed}`);
   });
 }
+
+Deno.test("acknowledged() never assumes a longer extended session than the servers do", () => {
+  const random = randomSource();
+  for (let run = 0; run < RUNS; run++) {
+    const outcome = runModel(random, RULE, (1 + run % 4) / 8);
+    assert.ok(!isUnsafe(outcome), `${random.seed}, run ${run}: ${Deno.inspect(outcome)}`);
+  }
+});

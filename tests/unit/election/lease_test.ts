@@ -125,6 +125,7 @@ const BUDGETS = [
     budget: {
       marginMs: 500,
       beatIntervalMs: 1200,
+      singleIntervalMs: 2400,
       standbyIntervalMs: 2300,
       answerLimitMs: 10_000 / 3,
       heldMs: 7100,
@@ -135,6 +136,7 @@ const BUDGETS = [
     budget: {
       marginMs: 200,
       beatIntervalMs: 1200,
+      singleIntervalMs: 2400,
       standbyIntervalMs: 1200,
       answerLimitMs: 700,
       heldMs: 1400,
@@ -146,6 +148,7 @@ const BUDGETS = [
     budget: {
       marginMs: 100,
       beatIntervalMs: 600,
+      singleIntervalMs: 1200,
       standbyIntervalMs: 600,
       answerLimitMs: 350,
       heldMs: 700,
@@ -186,4 +189,18 @@ Deno.test("a new leader's first heartbeat is due well before its command would b
     const spareMs = lease.deadline - graceMs - (electedAt + beatIntervalMs);
     assert.ok(spareMs >= (heldMs - graceMs) / 2, `${spareMs} ms of ${sessionTimeoutMs}`);
   }
+});
+
+Deno.test("acknowledged() ends an extended lease at the earlier of its two bounds", () => {
+  const lease = reconnected(newLease(2000), { ...TERMS, sentAt: 0, extensionMs: 1000 });
+  assert.equal(acknowledged(lease, { sentAt: 400, acknowledgedAt: 410 }).deadline, 400 + 9500);
+  assert.equal(acknowledged(lease, { sentAt: 3000, acknowledgedAt: 3010 }).deadline, 1000 + 9500);
+});
+
+Deno.test("reconnected() uses the shortest extension that the session was ever granted", () => {
+  const lease = [1000, 200, 1000].reduce(
+    (lease, extensionMs) => reconnected(lease, { ...TERMS, sentAt: 0, extensionMs }),
+    newLease(2000),
+  );
+  assert.equal(acknowledged(lease, { sentAt: 400, acknowledgedAt: 410 }).deadline, 200 + 9500);
 });

@@ -333,3 +333,17 @@ Deno.test("an urgent attempt leaves a server that becomes silent after its hands
   timeouts.expire();
   await silent.ended;
 });
+
+Deno.test("an extension does not change the negotiated timeout", async () => {
+  const cases = [[50_000, 0], [60_000, 0], [60_000, 200], [60_000, 750], [70_000, 0]] as const;
+  for (const [timeoutMs, grantedMs] of cases) {
+    await using opened = await serverAndSession({
+      sessionTimeoutMs: 60_000,
+      extensionMs: 750,
+      response: { timeoutMs: timeoutMs + grantedMs },
+    });
+    assert.equal((await opened.connection.connectRequest).timeoutMs, 60_750);
+    const { negotiatedTimeoutMs, extensionMs = 0 } = await reached(opened.zk, "connected");
+    assert.deepEqual([negotiatedTimeoutMs, extensionMs], [timeoutMs, grantedMs]);
+  }
+});
