@@ -108,6 +108,21 @@ export class InitCluster {
     return (await until(() => this.hosts.find(leads), Boolean, POLL))!;
   }
 
+  /** The host of the ZooKeeper server to which the master of this host has last connected. */
+  async serverOf(host: Host): Promise<Host> {
+    const script = "grep -Pho ' connected server=\\K[^:]+' log/*standalonesession*.log | tail -n 1";
+    const server = await this.operate(script, host);
+    return this.hosts.find(({ name }) => name === server)!;
+  }
+
+  /** Restarts the master of a host, which then chooses a server at random; with another binary if one is given. */
+  async restartMaster(host: Host, program?: string): Promise<void> {
+    await this.operate("bin/jobmanager.sh stop", host);
+    if (program !== undefined) await cp(program, host.path(`${HOME}/masterd`));
+    await this.operate(`bin/jobmanager.sh start ${host.name} 8081`, host);
+    await this.whole();
+  }
+
   /** A switchover is refused until the cluster has recovered from the last fault. */
   async moveLeader(to: Host): Promise<void> {
     const move = async () =>

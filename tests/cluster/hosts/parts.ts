@@ -1,6 +1,7 @@
 /** The faults of the host-loss campaign, and their limits. */
 import { setTimeout as sleep } from "node:timers/promises";
 import { until } from "../../support/until.ts";
+import type { Host } from "../../support/hosts/host.ts";
 import type { Network } from "../../support/hosts/network.ts";
 import { ask, startScript } from "../scripts.ts";
 import { holder, signal, startKeepalived } from "../systems.ts";
@@ -20,11 +21,17 @@ export interface Part extends ClusterOptions {
    * processor time, which would be a second fault. Only parts with the same value run at the same time.
    */
   reliesOn?: "election" | "promises";
-  run(cluster: InitCluster, durationMs: number): Promise<Observation>;
+  /** The part runs only if it is named. */
+  isOptional?: boolean;
+  /** The indexes of the hosts whose masters run the binary of `--old`. */
+  oldHosts?: readonly number[];
+  run(cluster: InitCluster, durationMs: number, round: number): Promise<Observation>;
 }
 
 /** Longer than a session, which ZooKeeper restarts after an election. */
 const AFTERMATH_MS = 8000;
+/** Each has a chance of a third to reach the wanted server. */
+const MAX_RESTARTS = 30;
 const LOADS = [
   ...Array<string>(3).fill("while :; do :; done"),
   "while dd if=/dev/zero of=/opt/load bs=1M count=1024 conv=fsync status=none; do :; done",
@@ -38,6 +45,16 @@ const ROWS: Record<string, Part> = {
   "long-quorum": { reliesOn: "promises", minutes: 10, run: loseQuorum },
 };
 
+const MIXED: Part = {
+  isOptional: true,
+  hasVirtualIp: true,
+  evictionMs: ROWS["leader+zk"]!.evictionMs,
+  run: async (cluster) => {
+    const leader = cluster.hosts[0]!;
+    return await cutOff(cluster, { victim: leader, leader, serverLeader: await cluster.whole() });
+  },
+};
+
 export const PARTS: Readonly<Record<string, Part>> = {
   ...ROWS,
   ...Object.fromEntries(
@@ -47,7 +64,21 @@ export const PARTS: Readonly<Record<string, Part>> = {
     ]),
   ),
   "fast": { ...ROWS.leader!, failoverTime: "2s", evictionMs: 2250 },
-  "load": { minutes: 30, run: runUnderLoad },
+  "standby+server": {
+    isOptional: true,
+    reliesOn: "election",
+    // The timeout of the hook reserves as much as a unit and a watchdog, which would need a device.
+    failoverTime: "20s",
+    initOptions: [
+      ...["--secure", "--no-watchdog", "--after-stop", "/bin/true"],
+      ...["-D", "masterd.jobmanager.after-stop-timeout=12s"],
+    ],
+    run: (cluster, _, round) => loseLeadersServer(cluster, round % 2 ? "leader" : "follower"),
+  },
+  "old-leader": { ...MIXED, oldHosts: [0] },
+  "old-standbys": { ...MIXED, oldHosts: [1, 2] },
+  // It would disturb the others.
+  "load": { isOptional: true, minutes: 30, run: runUnderLoad },
 };
 
 /** Silently disconnects the host whose master and ZooKeeper server have these roles. */
@@ -61,6 +92,32 @@ async function loseHost(
   const follower = followers[Math.floor(Math.random() * followers.length)]!;
   const victim = server === "leader" ? serverLeader : follower;
   const leader = master === "leader" ? victim : follower;
+  return await cutOff(cluster, { victim, leader, serverLeader });
+}
+
+/** Silently disconnects a standby's host whose ZooKeeper server has this role, and the leader's session. */
+async function loseLeadersServer(
+  cluster: InitCluster,
+  server: "leader" | "follower",
+): Promise<Observation> {
+  for (let restarts = 0; restarts < MAX_RESTARTS; restarts++) {
+    const serverLeader = await cluster.whole();
+    for (const leader of cluster.hosts) {
+      const victim = await cluster.serverOf(leader);
+      if (victim === leader || (victim === serverLeader) !== (server === "leader")) continue;
+      console.log(`${leader.name} leads through ${victim.name}, a ${server} of ZooKeeper`);
+      return await cutOff(cluster, { victim, leader, serverLeader });
+    }
+    const busy = [serverLeader, await cluster.leader()];
+    await cluster.restartMaster(cluster.hosts.find((host) => !busy.includes(host))!);
+  }
+  throw new Error(`No master has connected to a ${server} on another host`);
+}
+
+async function cutOff(
+  cluster: InitCluster,
+  { victim, leader, serverLeader }: Record<"victim" | "leader" | "serverLeader", Host>,
+): Promise<Observation> {
   await cluster.moveLeader(leader);
   await settle();
   if (await cluster.whole() !== serverLeader) {
@@ -71,7 +128,7 @@ async function loseHost(
   }
   return await cluster.observe(async () => {
     await victim.isolate();
-    if (master === "standby") await sleep(AFTERMATH_MS);
+    if (victim !== leader) await sleep(AFTERMATH_MS);
     await cluster.leader(victim);
     // An old command that is still running must have time to show.
     await sleep(1000);

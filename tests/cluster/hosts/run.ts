@@ -23,11 +23,19 @@ Each part has its own three hosts, which are network namespaces, with dist/maste
   long-quorum   The same for 10 minutes
   vip-PART      One of these with a virtual IP address
   fast          Loses the leader's host with --failover-time 2s, beside keepalived
-  load          30 minutes beside three busy loops and disk writes; only if it is named
+
+These parts run only if they are named:
+
+  load            30 minutes beside three busy loops and disk writes
+  standby+server  Loses a standby's host with the leader's server, every second time as ZooKeeper's
+                  leader; with --secure and the times of --watchdog --unit
+  old-leader      Loses the leader's host, which alone runs the binary of --old
+  old-standbys    Loses the leader's host, while the standbys run that binary
 
   --runs N                  Runs of each short part (10)
   --minutes N               Duration of the long parts
   --failover-time DURATION  Option for init
+  --old FILE                The binary of another version
   --parallel N              Parts at the same time (1)
   --logs DIRECTORY          Where the logs of the hosts are kept (dist/host-loss)`;
 
@@ -40,6 +48,7 @@ interface Options {
   runs: number;
   minutes?: number;
   failoverTime?: string;
+  old?: string;
   logs: string;
 }
 
@@ -51,6 +60,7 @@ async function main(): Promise<number> {
       "runs": { type: "string", default: "10" },
       "minutes": { type: "string" },
       "failover-time": { type: "string" },
+      "old": { type: "string" },
       "parallel": { type: "string", default: "1" },
       "logs": { type: "string", default: "dist/host-loss" },
       "help": { type: "boolean" },
@@ -58,6 +68,7 @@ async function main(): Promise<number> {
   });
   const names = positionals.length > 0 ? positionals : defaultParts();
   const isValid = names.every((name) => Object.hasOwn(PARTS, name)) &&
+    names.every((name) => !PARTS[name]!.oldHosts || values.old !== undefined) &&
     [values.runs, values.parallel, values.minutes ?? 1].every((text) => Number(text) >= 1);
   if (values.help || !isValid) {
     console.log(USAGE);
@@ -71,6 +82,7 @@ async function main(): Promise<number> {
     runs: Number(values.runs),
     minutes: Number(values.minutes) || undefined,
     failoverTime: values["failover-time"],
+    old: values.old,
     logs: values.logs,
   };
   const rows = [[
@@ -94,10 +106,12 @@ async function main(): Promise<number> {
   return count("FAILED") > 0 ? 1 : 0;
 }
 
-/** The longest first. The load would disturb the others. */
+/** The longest first. */
 function defaultParts(): string[] {
   const length = (name: string) => PARTS[name]!.minutes ?? Number(name.endsWith("quorum"));
-  return Object.keys(PARTS).filter((name) => name !== "load").sort((a, b) => length(b) - length(a));
+  return Object.keys(PARTS).filter((name) => !PARTS[name]!.isOptional).sort((a, b) =>
+    length(b) - length(a)
+  );
 }
 
 /** Returns rows of the table. */
@@ -111,6 +125,9 @@ async function runPart(name: string, options: Options): Promise<string[][]> {
   const cluster = await InitCluster.start(network, { ...part, failoverTime }).finally(
     turn[Symbol.dispose],
   );
+  for (const index of part.oldHosts ?? []) {
+    await cluster.restartMaster(cluster.hosts[index]!, options.old);
+  }
   // The second turn comes when the clusters that are waiting for their first one have started.
   if (part.reliesOn) (await starts.take())[Symbol.dispose]();
   const baselines: number[] = [];
@@ -118,7 +135,10 @@ async function runPart(name: string, options: Options): Promise<string[][]> {
   const [own, rivals]: [Observation[], Observation[]] = [[], []];
   console.log(new Date().toISOString(), name, "started");
   while (own.length < (part.minutes ? 1 : options.runs)) {
-    const [seen, rival] = await Promise.all([part.run(cluster, minutes * 60_000), loseRival?.()]);
+    const [seen, rival] = await Promise.all([
+      part.run(cluster, minutes * 60_000, own.length),
+      loseRival?.(),
+    ]);
     own.push(seen);
     baselines.push(await measureBaseline());
     if (rival) rivals.push(rival);
