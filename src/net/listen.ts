@@ -34,10 +34,11 @@ export interface Accepted {
   readonly remoteAddr: Deno.NetAddr;
   /**
    * Performs the handshake; the caller limits its duration with `close`. `subject` is that of the
-   * client's certificate, such as `CN=node1,O=Example`.
+   * client's certificate, such as `CN=node1,O=Example`. Each read from the network waits for
+   * `afterRead` before its bytes are decrypted or returned.
    * @throws {TlsError} or the error of the network; the caller closes the connection
    */
-  open(): Promise<{ socket: ByteSocket; subject?: string }>;
+  open(afterRead?: () => Promise<void>): Promise<{ socket: ByteSocket; subject?: string }>;
   /** Lets the client see an error instead of a normal end. */
   reset(): void;
   /** Can be called at any time, and repeatedly. */
@@ -153,9 +154,10 @@ function accepted(
 ): Omit<Accepted, "remoteAddr" | "reset"> {
   let socket: ByteSocket | undefined;
   return {
-    async open() {
+    async open(afterRead) {
+      const read: ByteSocket["read"] = (into) => client.read(into).finally(afterRead);
       try {
-        const opened = await open(client);
+        const opened = await open(afterRead ? { ...client, read } : client);
         socket = opened.socket;
         return opened;
       } catch (error) {

@@ -1,10 +1,12 @@
 import { abortable } from "../../../base/async/abortable.ts";
+import { monotonicNow } from "../../../base/clock.ts";
 import type { Accepted } from "../../listen.ts";
 import type { ByteSocket } from "../../tls/socket.ts";
 import { readBody } from "../client/answer.ts";
 import { jsonResponse, RequestError } from "./responses.ts";
 import { type RequestHead, RequestReader } from "./request_reader.ts";
 import { writeResponse } from "./response_writer.ts";
+import { type PortQueues, type TurnQueue, TURNS } from "./turns.ts";
 
 export interface Timeouts {
   /** For the TLS handshake and the head of the first request, and for each later head from its first byte. */
@@ -18,6 +20,7 @@ export interface Timeouts {
 export interface ConnectionContext {
   scheme: "http" | "https";
   timeouts: Timeouts;
+  queues: PortQueues;
   /** Does not reject. */
   answer(request: Request): Promise<Response>;
   onIdle(connection: HttpConnection, isIdle: boolean): void;
@@ -29,6 +32,12 @@ const ANSWERED = new DOMException("The request was answered", "AbortError");
 const CLOSED = new DOMException("The connection was closed", "AbortError");
 const CONTINUE = new TextEncoder().encode("HTTP/1.1 100 Continue\r\n\r\n");
 
+interface RequestParts extends Pick<ServerRequest, "signal" | "arrivedMs" | "turn"> {
+  scheme: string;
+  address: string;
+  body?: ReadableStream;
+}
+
 /** A request of a client. Unlike Request, it does not resolve `..` in its URL, which is invalid in a name. */
 export class ServerRequest extends Request {
   override readonly method: string;
@@ -37,10 +46,14 @@ export class ServerRequest extends Request {
   /** Aborts when the connection breaks, or after the response. */
   override readonly signal: AbortSignal;
   readonly clientAddress: string;
+  /** When its head was read, by the monotonic clock. */
+  readonly arrivedMs: number;
+  /** Waits until this request has a turn again. Without that, all that wait for one event would continue at once. */
+  readonly turn: () => Promise<void>;
 
   constructor(
     { method, target, headers }: RequestHead,
-    parts: { scheme: string; address: string; body?: ReadableStream; signal: AbortSignal },
+    parts: RequestParts,
   ) {
     super("http://localhost", { method: "POST", body: parts.body });
     const host = /^[^/?#]+$/.exec(headers.get("host") ?? "")?.[0] ?? "localhost";
@@ -49,6 +62,8 @@ export class ServerRequest extends Request {
     this.headers = headers;
     this.signal = parts.signal;
     this.clientAddress = parts.address;
+    this.arrivedMs = parts.arrivedMs;
+    this.turn = parts.turn;
   }
 }
 
@@ -72,10 +87,12 @@ export class HttpConnection {
 
   /** Serves until the connection is closed; rejects if it breaks. */
   async serve(): Promise<void> {
-    const { timeouts, closing } = this.#context;
+    const { timeouts, queues, closing } = this.#context;
     try {
       this.#closeAfter(timeouts.headMs);
-      const { socket } = await this.#accepted.open();
+      const { socket } = await this.#accepted.open(() =>
+        TURNS.take(queues.input, this.#closed.signal)
+      );
       const reader = new RequestReader(socket);
       while (await this.#serveNext(socket, reader) && !closing.aborted) {
         this.#closeAfter(timeouts.idleMs);
@@ -118,11 +135,17 @@ export class HttpConnection {
   async #exchange(
     head: RequestHead,
     reader: RequestReader,
-    write: (bytes: Uint8Array) => Promise<void>,
+    send: (bytes: Uint8Array) => Promise<void>,
   ): Promise<boolean> {
     const { scheme, answer, onIdle, closing } = this.#context;
     clearTimeout(this.#timer);
     onIdle(this, false);
+    const arrivedMs = monotonicNow();
+    const queues = this.#context.queues.of(head.target);
+    await TURNS.take(queues.request, this.#closed.signal);
+    this.#closed.signal.throwIfAborted();
+    const turn = () => this.#continueIn(queues.response);
+    const write = (bytes: Uint8Array) => turn().then(() => send(bytes));
     const request = this.#request = new AbortController();
     const { signal } = request;
     let isReceived = false;
@@ -134,8 +157,9 @@ export class HttpConnection {
     };
     const body = head.hasBody ? bodyStream(head, { reader, write, onReceived }) : undefined;
     if (body === undefined) onReceived();
-    const parts = { scheme, address: this.address, body, signal };
+    const parts = { scheme, address: this.address, body, signal, arrivedMs, turn };
     const response = await answer(new ServerRequest(head, parts));
+    await turn();
     const isPersistent = head.isPersistent && isReceived && !closing.aborted;
     // Without a length or chunks, only a reset shows that a response is incomplete.
     this.#needsReset = head.version === "1.0";
@@ -151,6 +175,11 @@ export class HttpConnection {
     this.#request = undefined;
     onIdle(this, true);
     return isPersistent;
+  }
+
+  async #continueIn(queue: TurnQueue): Promise<void> {
+    const { signal } = this.#closed;
+    if (!TURNS.isTurnOf(signal)) await TURNS.take(queue, signal);
   }
 
   async #write(socket: ByteSocket, bytes: Uint8Array): Promise<void> {

@@ -12,6 +12,7 @@ import {
   type Timeouts,
 } from "./connection.ts";
 import { type ConnectionLimits, ConnectionTable } from "./connection_table.ts";
+import { PortQueues, TURNS } from "./turns.ts";
 
 /** The idle timeout is longer than that of common proxies, so that they do not use a connection as it closes. */
 const TIMEOUTS: Timeouts = { headMs: 10_000, idleMs: 300_000, lingerMs: 5000 };
@@ -19,9 +20,8 @@ const NO_LIMITS = { maxConnections: Infinity, maxConnectionsPerAddress: Infinity
 /** After a connection could not be accepted, for example because all file descriptors are in use. */
 const ACCEPT_RETRY_DELAY_MS = 100;
 /**
- * A closed socket keeps its descriptor until the event loop has cancelled its read, and accept() does not return to the
- * event loop while clients wait. Without pauses, a burst would use up the descriptors. On Deno 2.6, setImmediate()
- * does not always free them.
+ * A closed socket keeps its descriptor until the event loop has cancelled its read, which on Deno 2.6 does not always
+ * happen between two turns. Without pauses, a burst would use up the descriptors.
  */
 const DISPLACED_PER_PAUSE = 8;
 
@@ -31,6 +31,8 @@ export interface HttpServerOptions {
   /** 0 lets the system choose a free port. */
   port: number;
   answer: (request: Request) => Response | Promise<Response>;
+  /** A request for one of these paths waits only behind those for the same path. */
+  urgentPaths?: readonly string[];
   logger: Logger;
   tls?: TlsServerSettings;
   limits?: ConnectionLimits;
@@ -54,6 +56,7 @@ export class HttpServer implements AsyncDisposable {
   readonly #clientLog: RateLimitedLog;
   readonly #listener: Listener;
   readonly #connections: ConnectionTable<HttpConnection>;
+  readonly #queues: PortQueues;
   readonly #serving = new Set<Promise<void>>();
   readonly #closing = new AbortController();
   readonly #accepting: Promise<void>;
@@ -70,13 +73,20 @@ export class HttpServer implements AsyncDisposable {
     this.#options = options;
     this.#clientLog = new RateLimitedLog(options.logger);
     this.#connections = new ConnectionTable(options.limits ?? NO_LIMITS);
+    this.#queues = new PortQueues(options.urgentPaths);
     this.#accepting = this.#accept({
       scheme: options.tls === undefined ? "http" : "https",
       timeouts: { ...TIMEOUTS, ...options.timeouts },
+      queues: this.#queues,
       answer: (request) => this.#answer(request),
       onIdle: (connection, isIdle) => this.#connections.setIdle(connection, isIdle),
       closing: this.#closing.signal,
     });
+  }
+
+  /** The total time in which clients were served, or waited for that. */
+  get busyMs(): number {
+    return this.#queues.backlog.busyMs;
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -89,6 +99,7 @@ export class HttpServer implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         this.#serve(await this.#listener.accept(), context);
+        await TURNS.take(this.#queues.accepting, signal);
         if (this.#displacedSincePause < DISPLACED_PER_PAUSE) continue;
         this.#displacedSincePause = 0;
         await sleep(1, signal);

@@ -6,6 +6,7 @@ import {
   MAX_HEAD_BYTES,
   RequestReader,
 } from "../../../../../src/net/http/server/request_reader.ts";
+import { sharedAnswer } from "../../../../../src/net/http/server/shared_answer.ts";
 import { descriptorOf, resetConnection } from "../../../../../src/net/tcp_reset.ts";
 import { until } from "../../../../support/until.ts";
 import { randomSource } from "../../../../support/random_source.ts";
@@ -181,4 +182,67 @@ Deno.test("RequestReader gives the same result for damaged heads, however they a
     for (let left = below(4); left > 0; left--) bytes[below(bytes.length)] = below(256);
     assert.deepEqual(await parse(bytes, () => 1 + below(9)), await parse(bytes, () => 1000));
   }
+});
+
+const CROWD = 100;
+
+/** Sends a request over each of many connections at the same moment, and returns the responses. */
+async function askTogether(server: HttpServer): Promise<string[]> {
+  const clients = await Promise.all(Array.from({ length: CROWD }, () => send(server, "")));
+  return await Promise.all(clients.map(async (client) => {
+    await client.write(encode(LAST));
+    return await new Response(client.readable).text();
+  }));
+}
+
+function blockThread(ms: number): void {
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
+}
+
+Deno.test("HttpServer lets urgent paths and other sockets overtake waiting requests", async () => {
+  let answered = 0;
+  let isSlow = true;
+  await using server = start({
+    urgentPaths: ["/live"],
+    answer: () => {
+      if (isSlow) blockThread(10);
+      return new Response(`${answered++}`);
+    },
+  });
+  const crowd = askTogether(server);
+  await until(() => answered, Boolean);
+  // The socket of this client stands for that of ZooKeeper.
+  await exchange(server, "GET /live?a HTTP/1.0\r\n\r\n");
+  const earlier = answered;
+  isSlow = false;
+  await crowd;
+  assert.ok(earlier < CROWD / 2, `${earlier} requests came first`);
+});
+
+Deno.test("sharedAnswer() creates one response for all that wait for it, and a new one for a later request", async () => {
+  let [arrived, created] = [0, 0];
+  const shared = sharedAnswer(async () => {
+    await until(() => arrived >= CROWD, Boolean);
+    return new Response(`<${++created}>`, { status: 503, headers: { a: "b" } });
+  });
+  await using server = start({
+    answer: (request) => {
+      arrived++;
+      return shared(request);
+    },
+  });
+  for (const text of await askTogether(server)) assert.match(text, / 503 [^]*a: b[^]*<1>$/);
+  assert.match(await exchange(server, LAST), /<2>$/);
+});
+
+Deno.test("sharedAnswer() shares a response with requests that wait for their turn", async () => {
+  let created = 0;
+  await using server = start({
+    answer: sharedAnswer(() => {
+      blockThread(10);
+      return new Response(`${created++}`);
+    }),
+  });
+  await askTogether(server);
+  assert.ok(created < CROWD / 2, `${created} responses`);
 });
