@@ -34,10 +34,13 @@ import {
 } from "./pointer.ts";
 import { type FoundPointer, readPointer, readPointers } from "./pointers.ts";
 import { startReading, verified } from "./verified_content.ts";
+import { Semaphore } from "../base/async/semaphore.ts";
 import { eachChange } from "../election/watch_loop.ts";
 
 /** Maximum number of attempts when each pointer that is read refers to another missing blob. */
 const MAX_ATTEMPTS = 5;
+/** A change wakes all followers of an entry at once, and heartbeats would wait behind their reads. */
+const PARALLEL_FOLLOWERS = 16;
 
 export interface ReaderOptions {
   zk: ZooKeeper;
@@ -64,6 +67,7 @@ export class StateReader {
   readonly storage: Storage;
   readonly layout: StateLayout;
   readonly #watches = new SharedWatches();
+  readonly #followers = new Semaphore(PARALLEL_FOLLOWERS);
 
   constructor({ zk, namespace, storage }: ReaderOptions) {
     this.zk = zk;
@@ -203,6 +207,7 @@ export class StateReader {
     options: { watch: () => void; signal: AbortSignal },
   ): Promise<{ kind: "entry"; entry: Entry } | { kind: "none" | "disconnected" }> {
     try {
+      using _ = await this.#followers.take(options.signal);
       const node = await getDataIfExists(this.zk, joinPath(this.layout.entries, name), options);
       if (node === undefined) return { kind: "none" };
       const found = decodePointer(name, node.data);

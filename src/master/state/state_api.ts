@@ -1,5 +1,6 @@
 import { abandonAfter, abortable, isTimeoutError } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import { Semaphore } from "../../base/async/semaphore.ts";
 import {
   type LeaderPlace,
   NotLeadingError,
@@ -30,18 +31,24 @@ export interface StateApiOptions {
 
 /** How long a read may wait for ZooKeeper and for the first bytes of a blob. */
 const READ_LIMIT_MS = 30_000;
+/** Heartbeats wait behind all requests of the session, and one list already fills its connection. */
+const PARALLEL_LISTS = 2;
 const FAILSAFE = "The leader is in failsafe mode, because ZooKeeper is unavailable";
 
 /** Implements the state API: every master can read the state, only the leader can write it. */
 export class StateApi implements StateCalls {
   readonly #options: StateApiOptions;
+  readonly #lists = new Semaphore(PARALLEL_LISTS);
 
   constructor(options: StateApiOptions) {
     this.#options = options;
   }
 
   list(call: StateCall): Promise<EntryList> {
-    return this.#read(call, (reader, signal) => reader.list({ signal }));
+    return this.#read(call, async (reader, signal) => {
+      using _ = await this.#lists.take(signal);
+      return await reader.list({ signal });
+    });
   }
 
   describe(name: string, call: StateCall & { version?: bigint }): Promise<Entry> {

@@ -5,6 +5,7 @@ import { RequestError } from "../../../../src/net/http/server/responses.ts";
 import type { NotLeadingError } from "../../../../src/api/state_calls.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { pieces } from "../../../support/contents.ts";
+import { nextTurn } from "../../../support/event_loop.ts";
 import { diskFull, entry, fakeLeaderState } from "../../../support/fakes/store.ts";
 
 const signal = new AbortController().signal;
@@ -45,6 +46,19 @@ Deno.test("StateApi answers only requests for the current leadership", async () 
   });
   await assert.rejects(calls.list(stale), { kind: "not-leading" });
   await assert.rejects(calls.get("a", stale), { kind: "not-leading" });
+});
+
+Deno.test("StateApi lists the state for few clients at a time", async () => {
+  const { api: calls, store } = api();
+  let [running, most] = [0, 0];
+  store.read.list = async () => {
+    most = Math.max(most, ++running);
+    await nextTurn();
+    running--;
+    return { entries: [], broken: [] };
+  };
+  await Promise.all(Array.from({ length: 20 }, () => calls.list(CURRENT)));
+  assert.equal(most, 2);
 });
 
 Deno.test("StateApi reads on a standby, and rejects writes", async () => {
