@@ -102,7 +102,7 @@ export class RunningMaster implements Running {
       systemd: (signal) =>
         reportToServiceManager(options.serviceManager, {
           services,
-          describe: () => statusLine(this.#master.status()),
+          describe: () => statusLine(this.#master.measure({ maxWorkers: 0 })),
           isHealthy: () => this.#isHealthy(),
           serving: options.member?.forced,
         }, signal),

@@ -1,5 +1,6 @@
 import type { LeaderInformation } from "../election/leadership.ts";
 import type { ConnectionStatus, NodeStatus } from "../api/status.ts";
+import { counted } from "../base/text/phrases.ts";
 
 /** The data for the status line of a worker. */
 export interface WorkerFacts {
@@ -12,8 +13,10 @@ export interface WorkerFacts {
 const NOT_CONNECTED = "not connected to ZooKeeper";
 
 /** The status of a master in one line, for `systemctl status`. */
-export function statusLine(status: NodeStatus): string {
-  const { role, leader, workers, connection, state } = status;
+export function statusLine(
+  { status, workersCount }: { status: NodeStatus; workersCount: number },
+): string {
+  const { role, leader, connection, state } = status;
   switch (role) {
     case "stopping":
       return "stopping";
@@ -21,7 +24,7 @@ export function statusLine(status: NodeStatus): string {
       return [
         "leader",
         `epoch ${leader?.epoch ?? "unknown"}`,
-        `${workers.length} ${workers.length === 1 ? "worker" : "workers"}`,
+        counted(workersCount, "worker"),
         ...(status.command?.kind === "stopped" ? ["program stopped"] : []),
         ...(state?.kind === "degraded" ? ["state degraded"] : []),
         ...(isConnected(connection) ? [] : [NOT_CONNECTED]),

@@ -57,7 +57,8 @@ const MASTERS: [Partial<NodeStatus>, string][] = [
 
 for (const [differences, line] of MASTERS) {
   Deno.test(`statusLine() returns "${line}" for ${JSON.stringify(differences).slice(0, 60)}`, () => {
-    assert.equal(statusLine(node(differences)), line);
+    const status = node(differences);
+    assert.equal(statusLine({ status, workersCount: status.workers.length }), line);
   });
 }
 
