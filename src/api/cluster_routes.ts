@@ -2,6 +2,7 @@ import type { ClusterDocument } from "./cluster_document.ts";
 import type { EventHub } from "./events_hub.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 
 /** Answers requests about the whole cluster. */
 export interface ClusterCalls {
@@ -17,7 +18,7 @@ export function clusterRoutes({ document, events }: ClusterCalls): Route[] {
       method: "GET",
       path: "/api/v1/cluster",
       access: "status",
-      answer: async () => jsonResponse(200, await document()),
+      answer: sharedAnswer(async () => jsonResponse(200, await document())),
     },
     {
       method: "GET",
@@ -29,7 +30,7 @@ export function clusterRoutes({ document, events }: ClusterCalls): Route[] {
       method: "GET",
       path: "/api/v1/journal",
       access: "status",
-      answer: () => jsonResponse(200, events.journal.document()),
+      answer: sharedAnswer(() => jsonResponse(200, events.journal.document())),
     },
   ];
 }

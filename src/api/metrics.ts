@@ -1,5 +1,6 @@
 import { textResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 
 /** The metrics of a node in Prometheus's text format. */
 export interface MetricsText {
@@ -13,9 +14,9 @@ export function metricsRoutes(read: () => Promise<MetricsText>): Route[] {
     method: "GET",
     path: "/metrics",
     access: "status",
-    answer: async () => {
+    answer: sharedAnswer(async () => {
       const { contentType, text } = await read();
       return textResponse(200, text, contentType);
-    },
+    }),
   }];
 }

@@ -968,6 +968,9 @@ components:
         rejectedWorkers:
           type: integer
           description: Workers that this leader rejects because it has the maximum; absent if it rejects none
+        advisedHeartbeatIntervalMs:
+          type: number
+          description: A longer `heartbeat.interval`; absent unless this leader cannot keep up with its workers
     UnitStep:
       type: object
       description: The start or stop for which a master is waiting

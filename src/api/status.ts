@@ -5,6 +5,7 @@ import type { Maintenance } from "../election/maintenance.ts";
 import type { Fitness } from "../election/fitness.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 import type { VirtualIpConflict } from "../net/virtual_ip.ts";
 import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
@@ -77,6 +78,8 @@ export interface NodeStatus extends UnsavedChanges, UnitReport {
   unitMismatch?: UnitMismatch;
   /** How many workers this leader rejects because it has the maximum; absent if it rejects none. */
   rejectedWorkers?: number;
+  /** A longer heartbeat.interval; absent unless this leader cannot keep up with its workers. */
+  advisedHeartbeatIntervalMs?: number;
   /** Why this master cannot add or announce the virtual IP address; absent if it can. */
   virtualIpProblem?: string;
   /** Other machines that answer for an address that this leader holds; absent if there are none. */
@@ -208,6 +211,16 @@ export interface WorkerStatus {
   unapplied?: UnappliedChange[];
 }
 
+/** What load balancers ask. */
+export const HEALTH_PATHS: readonly string[] = [
+  "/leader",
+  "/standby",
+  "/live",
+  "/ready",
+  "/",
+  "/api/v1/status",
+];
+
 /** Routes for people, load balancers and health checks. */
 export function statusRoutes(
   status: (options?: { maxWorkers: number }) => NodeStatus,
@@ -221,16 +234,19 @@ export function statusRoutes(
     isHealthCheck: true,
     answer: () => answer(status({ maxWorkers: 0 })),
   });
+  const plain = sharedAnswer(() => statusResponse(status()));
+  const withConfiguration = sharedAnswer(async () => {
+    const report = await configuration?.();
+    return statusResponse({ ...status(), configuration: report });
+  });
   return [
     {
       method: "GET",
       path: "/api/v1/status",
       access: "status",
       isHealthCheck: true,
-      answer: async ({ url }) => {
-        const report = /[?&]configuration\b/.test(url) ? await configuration?.() : undefined;
-        return statusResponse({ ...status(), configuration: report });
-      },
+      answer: (request) =>
+        /[?&]configuration\b/.test(request.url) ? withConfiguration(request) : plain(request),
     },
     route("/leader", (now) => roleResponse(now, "leader")),
     route("/standby", (now) => roleResponse(now, "standby")),

@@ -1,5 +1,6 @@
 import { textResponse } from "../net/http/server/responses.ts";
 import type { Route } from "../net/http/server/router.ts";
+import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 import { ASSETS } from "./assets.ts";
 import { type PageStatus, renderPage } from "./page.ts";
 
@@ -23,7 +24,7 @@ export function dashboardRoutes(status: (() => PageStatus) | undefined): Route[]
     path: "/",
     isHealthCheck: true,
     access: "public",
-    answer: () => pageResponse(status?.()),
+    answer: sharedAnswer(() => pageResponse(status?.())),
   };
   const files = ASSETS.map(({ path, type, text }): Route => ({
     method: "GET",

@@ -1,6 +1,7 @@
 import { TokenFile } from "../api/access/token_file.ts";
 import { findingRoutes } from "../api/finding_routes.ts";
 import { metricsRoutes } from "../api/metrics.ts";
+import { HEALTH_PATHS } from "../api/status.ts";
 import { abandonAfter, aborted } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
 import { runTogether } from "../base/async/run_together.ts";
@@ -15,6 +16,7 @@ import { AuditLog } from "../master/access/audit_log.ts";
 import { claimPort, connectionLimits } from "../master/ports.ts";
 import { jsonResponse } from "../net/http/server/responses.ts";
 import { answerBy, type Route } from "../net/http/server/router.ts";
+import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 import { HttpServer } from "../net/http/server/server.ts";
 import { monotonicNow } from "../base/clock.ts";
 import { daemonName, type FlinkDaemon } from "./daemon.ts";
@@ -78,7 +80,15 @@ async function serve(options: StatusPortOptions, signal: AbortSignal): Promise<v
   await using server = claimPort({
     choices: preferredPorts(options).map((port) => ({ port })),
     bind: ({ port }) =>
-      new HttpServer({ hostname: rest.bindAddress, port, answer, tls, limits, logger }),
+      new HttpServer({
+        hostname: rest.bindAddress,
+        port,
+        answer,
+        urgentPaths: HEALTH_PATHS,
+        tls,
+        limits,
+        logger,
+      }),
     server: "status server",
     exhausted: `Cannot bind any port of ${KEYS.flinkStatusPort.name} ${ports.text}`,
     logger: SILENT_LOGGER,
@@ -119,7 +129,7 @@ function statusRoutes(
     };
   };
   const route = (path: string, answer: () => Promise<Response>): Route => (
-    { method: "GET", path, access: "public", isHealthCheck: true, answer }
+    { method: "GET", path, access: "public", isHealthCheck: true, answer: sharedAnswer(answer) }
   );
   const check = (path: string, holds: (own: JobManagerSnapshot) => boolean) =>
     route(path, async () => {

@@ -126,6 +126,7 @@ export class BoundMaster {
       unitMismatch: this.options.serviceManager?.unitMismatch,
       hasOutdatedUnit: this.options.serviceManager?.hasOutdatedUnit,
       rejectedWorkers: workers.rejectedCount,
+      advisedHeartbeatIntervalMs: workers.advisedIntervalMs,
     });
   }
 

@@ -17,7 +17,7 @@ import type { Route } from "../net/http/server/router.ts";
 import type { Tokens } from "../auth/tokens.ts";
 
 /** On the web port, which unlike the RPC port is the same after a restart. */
-const PATH = "/api/v1/failsafe";
+export const FAILSAFE_PATH = "/api/v1/failsafe";
 const LIMITS = { maxBytes: 32_768, timeoutMs: 10_000 };
 const MAX_ERROR = 200;
 
@@ -73,7 +73,7 @@ function peersOf({ configuration, masters, web, tokenFile }: MemberParts): Peers
     async isLeading(participant, signal) {
       const options = { maxBytes: LIMITS.maxBytes, signal };
       const master = readHostPort(participant);
-      const answer = await web.get(master, PATH, options).catch((error) => {
+      const answer = await web.get(master, FAILSAFE_PATH, options).catch((error) => {
         if (!(error instanceof TokenError)) throw error;
       });
       // Older versions lack that route, and the tokens of two hosts can differ.
@@ -83,7 +83,7 @@ function peersOf({ configuration, masters, web, tokenFile }: MemberParts): Peers
     },
     async send(participant, request, signal) {
       const options = { body: request, maxBytes: LIMITS.maxBytes, signal };
-      const { status, body } = await web.post(readHostPort(participant), PATH, options);
+      const { status, body } = await web.post(readHostPort(participant), FAILSAFE_PATH, options);
       if (status === 200) return body;
       const { error } = fields(body);
       throw new Error(typeof error === "string" ? error.slice(0, MAX_ERROR) : `HTTP ${status}`);
@@ -118,9 +118,9 @@ export function failsafeRoutes(member?: () => FailsafeMember | undefined): Route
     const { cluster, isLeading } = own();
     return jsonResponse(200, { cluster, isLeading });
   };
-  return [{ method: "GET", path: PATH, access: "status", answer: state }, {
+  return [{ method: "GET", path: FAILSAFE_PATH, access: "status", answer: state }, {
     method: "POST",
-    path: PATH,
+    path: FAILSAFE_PATH,
     access: "public",
     answer: promise,
   }];

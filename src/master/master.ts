@@ -18,9 +18,9 @@ import type { MasterMetrics } from "./metrics/master_metrics.ts";
 import type { MeasuredFacts } from "./metrics/status_gauges.ts";
 import { Notifications } from "./notify/notifications.ts";
 import { claimRpcServer, claimWebServer, connectionLimits, openCommandServer } from "./ports.ts";
-import { type Answer, rpcAnswer, webAnswer } from "./routes.ts";
+import { type Answer, rpcAnswer, URGENT_PATHS, webAnswer } from "./routes.ts";
 import { openSwitchoverService } from "../switchover/switchover_service.ts";
-import { type WorkerChange, WorkerRegistry } from "./worker_registry.ts";
+import { WorkerRegistry, type WorkerRegistryOptions } from "./worker_registry.ts";
 import type { MasterOptions } from "./options.ts";
 import { type OwnAddressOptions, verifyOwnAddress } from "./own_address.ts";
 import { requestStatus } from "../diagnosis/collect/master_status.ts";
@@ -62,7 +62,12 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
   const routes = new LatestValue<Record<"web" | "rpc", Answer> | undefined>(undefined);
   const answerOf = (port: "web" | "rpc"): Answer => async (request) =>
     await (routes.value ?? await routes.until(Boolean, { signal }))![port](request);
-  const { server: web, host } = claimWebServer({ ...options, limits, answer: answerOf("web") });
+  const { server: web, host } = claimWebServer({
+    ...options,
+    limits,
+    answer: answerOf("web"),
+    urgentPaths: URGENT_PATHS,
+  });
   stack.use(web);
   // Closed after the RPC port, and before the web port, which they would keep open.
   const webParts = stack.use(new AsyncDisposableStack());
@@ -88,7 +93,10 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
   });
   // The ports answer while the components are still being opened.
   let running: RunningMaster | undefined = undefined;
-  const workers = openWorkerRegistry(options, (change) => observer.workerChanged?.(change));
+  const workers = openWorkerRegistry(options, {
+    busyMs: () => rpc.busyMs,
+    onChange: (change) => observer.workerChanged?.(change),
+  });
   const master: BoundMaster = new BoundMaster({
     ...options,
     member,
@@ -198,13 +206,14 @@ async function openMetrics(facts: () => MeasuredFacts): Promise<MasterMetrics> {
 
 function openWorkerRegistry(
   { configuration: { heartbeat, tokenFile }, logger }: MasterOptions,
-  onChange: (change: WorkerChange) => void,
+  { busyMs, onChange }: Pick<WorkerRegistryOptions, "busyMs" | "onChange">,
 ): WorkerRegistry {
   return new WorkerRegistry({
     heartbeatIntervalMs: heartbeat.intervalMs,
     heartbeatTimeoutMs: heartbeat.timeoutMs,
     isAnonymous: tokenFile === undefined,
     logger,
+    busyMs,
     onChange,
   });
 }

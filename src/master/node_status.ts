@@ -45,6 +45,7 @@ export interface NodeFacts extends LeaderAddress {
   hasOutdatedUnit?: boolean;
   startsAtBoot?: boolean;
   rejectedWorkers?: number;
+  advisedHeartbeatIntervalMs?: number;
   virtualIpProblem?: string;
   missingVirtualIps?: readonly string[];
   virtualIpConflicts?: NodeStatus["virtualIpConflicts"];
@@ -120,6 +121,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.hasOutdatedUnit && { hasOutdatedUnit: true }),
     ...(facts.startsAtBoot !== undefined && { startsAtBoot: facts.startsAtBoot }),
     ...(rejectedWorkers ? { rejectedWorkers } : {}),
+    ...(facts.advisedHeartbeatIntervalMs &&
+      { advisedHeartbeatIntervalMs: facts.advisedHeartbeatIntervalMs }),
     ...(isStandbyStarting ? { isStandbyStarting } : {}),
     ...(facts.role.kind === "elected" && isHeld(facts.role.term.leadership) && { isElected: true }),
     ...(facts.isUnlocked && { isUnlocked: true }),

@@ -15,7 +15,7 @@ interface ServerOptions extends Pick<HttpServerOptions, "limits" | "logger"> {
   answer: Answer;
 }
 
-export interface WebServerOptions extends ServerOptions {
+export interface WebServerOptions extends ServerOptions, Pick<HttpServerOptions, "urgentPaths"> {
   configuration: Pick<Configuration, "rest" | "http">;
   addresses: readonly NodeAddress[];
 }

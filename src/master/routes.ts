@@ -12,13 +12,13 @@ import { withRole } from "../api/role_header.ts";
 import { answerBy, type Route } from "../net/http/server/router.ts";
 import type { StateCalls } from "../api/state_calls.ts";
 import { stateRoutes } from "../api/state_routes.ts";
-import { type NodeStatus, type Role, statusRoutes } from "../api/status.ts";
+import { HEALTH_PATHS, type NodeStatus, type Role, statusRoutes } from "../api/status.ts";
 import { switchoverRoutes } from "../switchover/switchover_routes.ts";
 import { tokenOf } from "../api/access/token_header.ts";
 import { type WorkerCalls, workerRoutes } from "../api/worker_calls.ts";
 import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
-import { failsafeRoutes } from "./failsafe_calls.ts";
+import { FAILSAFE_PATH, failsafeRoutes } from "./failsafe_calls.ts";
 import { type ProgramCalls, programRoutes } from "./program/routes.ts";
 import { type TakeoverCalls, takeoverRoutes } from "./takeover_calls.ts";
 import type { StateService } from "./state/state_service.ts";
@@ -45,6 +45,9 @@ export interface WebCalls {
   takeover?: TakeoverCalls;
   access: AccessControl;
 }
+
+/** A late answer on these paths of the web UI port would interrupt the service. */
+export const URGENT_PATHS: readonly string[] = [FAILSAFE_PATH, ...HEALTH_PATHS];
 
 /** Answers the requests to the web UI port. */
 export function webAnswer(calls: WebCalls): Answer {

@@ -12,13 +12,12 @@ import type { Logger } from "../base/log/logger.ts";
 import { isHeld, type Leadership } from "../election/leadership.ts";
 import { monotonicNow } from "../base/clock.ts";
 import type { UnappliedChange } from "../api/configuration_report.ts";
+import { WorkerLoad, type WorkerLoadOptions } from "./worker_load.ts";
 
-export interface WorkerRegistryOptions {
+export interface WorkerRegistryOptions extends Partial<Pick<WorkerLoadOptions, "busyMs" | "now">> {
   heartbeatIntervalMs: number;
   heartbeatTimeoutMs: number;
   logger: Logger;
-  /** A monotonic clock in milliseconds. */
-  now?: () => number;
   maxWorkers?: number;
   /** Whether workers send no token. Then only their addresses tell them from other clients. */
   isAnonymous?: boolean;
@@ -38,6 +37,8 @@ export type RegistryLeadership = Pick<Leadership, "leaderSessionId" | "lost" | "
 
 interface Worker extends WorkerRegistration {
   lastHeartbeatMs: number;
+  /** The same moment by `WorkerLoad.listeningMs()`. */
+  heardMs: number;
   unapplied?: UnappliedChange[];
 }
 
@@ -58,12 +59,16 @@ export class WorkerRegistry implements WorkerCalls {
   readonly #workers = new Map<string, Worker>();
   /** When each worker was last rejected because of the limit, the oldest first. */
   readonly #rejected = new Map<string, number>();
+  readonly #load: WorkerLoad;
+  /** No worker was last heard before this, so most health checks need not look at any. */
+  #oldestHeardMs = Infinity;
   #leadership: RegistryLeadership | undefined;
 
   constructor(options: WorkerRegistryOptions) {
     this.#options = options;
     this.#now = options.now ?? (() => monotonicNow());
     this.#maxWorkers = options.maxWorkers ?? MAX_WORKERS;
+    this.#load = new WorkerLoad({ busyMs: () => 0, ...options, now: this.#now });
   }
 
   /** Accepts workers during this leadership; those of a former one are removed. */
@@ -82,13 +87,14 @@ export class WorkerRegistry implements WorkerCalls {
   register(registration: WorkerRegistration): RegistrationAnswer {
     const refusal = this.#refusal(registration.leaderSessionId);
     if (refusal) return refusal;
+    this.#load.countCall();
     const { workerId, host, address } = registration;
     const known = this.#workers.get(workerId);
     const isNew = known === undefined;
     if (isNew && this.#isFull() && !this.#makeRoomFor(address)) return this.#reject(workerId);
     this.#rejected.delete(workerId);
     const entry = isNew || this.#mayChange(known, address) ? registration : known;
-    this.#workers.set(workerId, { ...entry, lastHeartbeatMs: this.#now() });
+    this.#workers.set(workerId, { ...entry, ...this.#hear() });
     if (isNew) {
       this.#options.logger.info("worker registered", { workerId, host });
       this.#options.onChange?.({ kind: "registered", workerId, host });
@@ -103,11 +109,11 @@ export class WorkerRegistry implements WorkerCalls {
   ): HeartbeatAnswer {
     const refusal = this.#refusal(leaderSessionId);
     if (refusal) return refusal;
+    this.#load.countCall();
     const worker = this.#workers.get(workerId);
     // Checks only this worker: reading all of them for each heartbeat would block a leader of thousands.
-    if (!worker || this.#removeIfSilent(worker)) return { kind: "unknown" };
-    worker.lastHeartbeatMs = this.#now();
-    worker.unapplied = unapplied;
+    if (!worker || this.#removeIfSilent(worker, this.#silentBeforeMs())) return { kind: "unknown" };
+    Object.assign(worker, this.#hear(), { unapplied });
     return { kind: "alive" };
   }
 
@@ -134,6 +140,11 @@ export class WorkerRegistry implements WorkerCalls {
     return this.#rejected.size;
   }
 
+  /** A longer interval between heartbeats, if this leader cannot keep up with them. */
+  get advisedIntervalMs(): number | undefined {
+    return this.#leadership && this.#load.advisedIntervalMs;
+  }
+
   /** All workers, or the first `limit` of them. */
   list(options: { limit?: number | undefined } = {}): WorkerStatus[] {
     const { limit = Infinity } = options;
@@ -152,7 +163,16 @@ export class WorkerRegistry implements WorkerCalls {
 
   /** Removes workers whose heartbeats stopped, until the signal aborts. */
   async watch(signal: AbortSignal): Promise<void> {
-    await repeat(this.#options.heartbeatIntervalMs, () => this.#removeSilent(), signal);
+    await repeat(this.#options.heartbeatIntervalMs, () => {
+      this.#removeSilent();
+      this.#load.review(this.#workers.size);
+    }, signal);
+  }
+
+  #hear(): Pick<Worker, "lastHeartbeatMs" | "heardMs"> {
+    const heardMs = this.#load.listeningMs();
+    this.#oldestHeardMs = Math.min(this.#oldestHeardMs, heardMs);
+    return { lastHeartbeatMs: this.#now(), heardMs };
   }
 
   #isFull(): boolean {
@@ -189,28 +209,34 @@ export class WorkerRegistry implements WorkerCalls {
       this.#options.logger.warn("worker rejected: this leader accepts no more", { limit });
     }
     this.#rejected.delete(workerId);
-    if (this.#rejected.size < MAX_WORKERS) this.#rejected.set(workerId, this.#now());
+    if (this.#rejected.size < MAX_WORKERS) this.#rejected.set(workerId, this.#load.listeningMs());
     return { kind: "full", limit };
   }
 
   #removeSilent(): void {
-    for (const worker of this.#workers.values()) this.#removeIfSilent(worker);
+    const limitMs = this.#silentBeforeMs();
     for (const [workerId, rejectedMs] of this.#rejected) {
-      if (!this.#isOutdated(rejectedMs)) break;
+      if (rejectedMs >= limitMs) break;
       this.#rejected.delete(workerId);
+    }
+    if (this.#oldestHeardMs >= limitMs) return;
+    this.#oldestHeardMs = Infinity;
+    for (const worker of this.#workers.values()) {
+      if (this.#removeIfSilent(worker, limitMs)) continue;
+      this.#oldestHeardMs = Math.min(this.#oldestHeardMs, worker.heardMs);
     }
   }
 
-  #removeIfSilent({ workerId, host, lastHeartbeatMs }: Worker): boolean {
-    if (!this.#isOutdated(lastHeartbeatMs)) return false;
+  #removeIfSilent({ workerId, host, heardMs }: Worker, limitMs: number): boolean {
+    if (heardMs >= limitMs) return false;
     this.#workers.delete(workerId);
     this.#options.logger.warn("worker lost: no heartbeat", { workerId, host });
     this.#options.onChange?.({ kind: "lost", workerId, host });
     return true;
   }
 
-  #isOutdated(atMs: number): boolean {
-    return atMs < this.#now() - this.#options.heartbeatTimeoutMs;
+  #silentBeforeMs(): number {
+    return this.#load.listeningMs() - this.#options.heartbeatTimeoutMs;
   }
 
   #refusal(leaderSessionId: string): Refusal | undefined {

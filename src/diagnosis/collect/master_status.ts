@@ -257,6 +257,7 @@ const Status = v.object({
   ),
   startsAtBoot: orAbsent(v.boolean()),
   rejectedWorkers: orAbsent(Finite),
+  advisedHeartbeatIntervalMs: orAbsent(Finite),
   priority: orAbsent(Amount),
   isElected: orAbsent(v.boolean()),
   isStandbyStarting: orAbsent(v.boolean()),

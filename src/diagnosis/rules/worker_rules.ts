@@ -4,6 +4,9 @@ import { type Rule, rule, some } from "./finding.ts";
 import { counted } from "../../base/text/phrases.ts";
 import { hostDownOf } from "./silent_hosts.ts";
 
+/** As in the defaults. */
+const INTERVALS_PER_TIMEOUT = 5;
+
 /** Findings about the workers. */
 export const WORKER_RULES: readonly Rule[] = [
   rule({
@@ -29,6 +32,23 @@ export const WORKER_RULES: readonly Rule[] = [
       `${name} has ${workersCount} workers, the maximum, and rejects ` +
       counted(rejectedWorkers, "other"),
     advice: () => "Stop workers that are not needed, or divide the workers among several clusters",
+  }),
+  rule({
+    name: "workers-delayed",
+    severity: "warning",
+    isTolerated: true,
+    when: (snapshot) => {
+      const leader = actingLeader(snapshot);
+      const intervalMs = leader?.status.advisedHeartbeatIntervalMs;
+      return intervalMs ? { ...leader, seconds: Math.ceil(intervalMs / 1000) } : undefined;
+    },
+    sentence: ({ name, status }) =>
+      `${name} cannot keep up with the heartbeats of ${counted(status.workersCount, "worker")}`,
+    advice: ({ seconds }) =>
+      `If this lasts, set heartbeat.interval to ${seconds} s and heartbeat.timeout to at least ` +
+      `${
+        INTERVALS_PER_TIMEOUT * seconds
+      } s on all hosts; restart the workers, and then the masters`,
   }),
 ];
 

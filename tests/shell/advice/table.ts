@@ -47,7 +47,7 @@ export const TABLE: Table = {
     host-check-failing host-down host-trouble leader-unreadable maintenance-ignored masters-busy
     masters-disconnected masters-unreachable missing-protection name-service no-lines
     port-range-full program-starting run-directory servers-alone state-unreadable
-    storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-rejected
+    storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-delayed workers-rejected
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
     drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe

@@ -342,6 +342,13 @@ Masters and workers:
       masterd has found no problem.
     remedy: >-
       Nothing.
+  workers-delayed:
+    meaning: >-
+      Workers call faster than the leader can answer. It keeps leading, but removes no dead workers
+      meanwhile.
+    remedy: >-
+      If it lasts, set the advised `heartbeat.interval` and `heartbeat.timeout` on all hosts. Restart
+      the workers first.
   workers-rejected:
     meaning: >-
       The leader has the maximum of 10,000 workers, and rejects further ones. Those keep trying to

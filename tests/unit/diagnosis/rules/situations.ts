@@ -96,6 +96,16 @@ export const SITUATIONS: readonly [
     /reached 80 % of their limit$/,
   ],
   [
+    "workers-delayed",
+    {
+      masters: [
+        leading("a:8081", { status: { advisedHeartbeatIntervalMs: 30_000 }, workerHosts: ["w"] }),
+        master("b:8081"),
+      ],
+    },
+    /^a:8081 cannot keep up with the heartbeats of 1 worker$/,
+  ],
+  [
     "workers-rejected",
     { masters: [leading("a:8081", { rejectedWorkers: 2, workerHosts: ["w"] }), master("b:8081")] },
     /^a:8081 has 1 workers, the maximum, and rejects 2 others$/,
