@@ -29,16 +29,19 @@ export interface TlsServerSettings extends TlsFiles, Pick<PeerRules, "fingerprin
   readonly requiresClientCertificate: boolean;
 }
 
+/** Resolves when a connection may use the thread. */
+type Turn = () => Promise<void>;
+
 /** A connection before its handshake, so that limits can be applied to it at no cost. */
 export interface Accepted {
   readonly remoteAddr: Deno.NetAddr;
   /**
    * Performs the handshake; the caller limits its duration with `close`. `subject` is that of the
-   * client's certificate, such as `CN=node1,O=Example`. Each read from the network waits for
-   * `afterRead` before its bytes are decrypted or returned.
+   * client's certificate, such as `CN=node1,O=Example`. It waits for `turn` after each read from the
+   * network, and before it sets up TLS.
    * @throws {TlsError} or the error of the network; the caller closes the connection
    */
-  open(afterRead?: () => Promise<void>): Promise<{ socket: ByteSocket; subject?: string }>;
+  open(turn?: Turn): Promise<{ socket: ByteSocket; subject?: string }>;
   /** Lets the client see an error instead of a normal end. */
   reset(): void;
   /** Can be called at any time, and repeatedly. */
@@ -64,13 +67,15 @@ export function listen(
   const onInvalid = (error: TlsError) => logger.warn("keeping the previous certificate", { error });
   readCredentials(tls, onInvalid);
   const relay = CHECKS_CLIENT_CERTIFICATES ? undefined : new TlsRelay();
-  const listener = listenTcp(address, logger, async (client) => {
+  const listener = listenTcp(address, logger, async (client, turn) => {
     // A connection that sends nothing gets no TLS state.
     const first = new Uint8Array(1);
     if (await client.read(first) === null) throw closedInHandshake();
     // Every TLS handshake starts with this record type.
     if (first[0] !== 0x16) throw new TlsError("not-tls", "the client does not use TLS");
     const credentials = await currentCredentials(tls, onInvalid);
+    // All new connections wait for the same check of the files, and would continue at once.
+    await turn?.();
     if (relay !== undefined) return { socket: await relay.open(client, first, credentials) };
     const transport = new TlsTransport(client);
     transport.stream.push(first);
@@ -118,7 +123,7 @@ type Opened = ReturnType<Accepted["open"]>;
 function listenTcp(
   address: Deno.ListenOptions,
   logger: Pick<Logger, "warn">,
-  open: (client: ByteSocket) => Opened,
+  open: (client: ByteSocket, turn?: Turn) => Opened,
 ): Listener {
   const listener = Deno.listen(address);
   const stuck = CHECKS_CLIENT_CERTIFICATES ? undefined : new StuckWrites();
@@ -150,14 +155,14 @@ function listenTcp(
 
 function accepted(
   client: ByteSocket,
-  open: (client: ByteSocket) => Opened,
+  open: (client: ByteSocket, turn?: Turn) => Opened,
 ): Omit<Accepted, "remoteAddr" | "reset"> {
   let socket: ByteSocket | undefined;
   return {
-    async open(afterRead) {
-      const read: ByteSocket["read"] = (into) => client.read(into).finally(afterRead);
+    async open(turn) {
+      const read: ByteSocket["read"] = (into) => client.read(into).finally(turn);
       try {
-        const opened = await open(afterRead ? { ...client, read } : client);
+        const opened = await open(turn ? { ...client, read } : client, turn);
         socket = opened.socket;
         return opened;
       } catch (error) {
