@@ -191,6 +191,8 @@ export class HttpConnection {
   }
 
   #closeAfter(ms: number): void {
+    // A write that was waiting for its turn continues after the close, and nothing would clear its timer.
+    if (this.#closed.signal.aborted) return;
     clearTimeout(this.#timer);
     this.#timer = setTimeout(() => this.close(), ms);
   }
