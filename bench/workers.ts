@@ -10,7 +10,7 @@ import { StateMaster, TOKEN } from "./state/state_master.ts";
 import { percentile } from "./statistics.ts";
 
 const DEFAULT_INTERVAL_S = 10;
-const STATUS_LIMIT_MS = 10_000;
+const STATUS_LIMIT_MS = 60_000;
 /** Together longer than the timeout after which the leader removes a worker. */
 const HEARTBEATS = 6;
 
@@ -46,11 +46,14 @@ export async function printWorkers(
   });
   const before = await statusOf(master);
   const [startMs, startCpuMs] = [performance.now(), await master.cpuMs()];
+  const failed = new AbortController();
   const workers = Array.from(
     { length: count },
-    (_, index) => runWorker(index, before, { count, intervalMs }),
+    (_, index) => runWorker(index, before, { count, intervalMs, signal: failed.signal }),
   );
   const tookMs = (await Promise.all(workers).catch(async (cause) => {
+    // The other workers would keep this process too busy to ask.
+    failed.abort();
     const { advisedHeartbeatIntervalMs: advisedMs } = await statusOf(master);
     throw advisedMs
       ? new Error(`The leader is behind: run tools/bench.sh workers ${count} ${advisedMs / 1000}`, {
@@ -73,7 +76,7 @@ export async function printWorkers(
 async function runWorker(
   index: number,
   { node, leader }: NodeStatus,
-  { count, intervalMs }: { count: number; intervalMs: number },
+  { count, intervalMs, signal }: { count: number; intervalMs: number; signal: AbortSignal },
 ): Promise<number[]> {
   const client = new LeaderClient({ host: "localhost", rpcPort: node.rpcPort! }, {
     worker: { workerId: crypto.randomUUID(), host: `worker${index}.example.com`, pid: 1 },
@@ -82,11 +85,13 @@ async function runWorker(
   });
   const limits = { timeoutMs: intervalMs, signal: new AbortController().signal };
   await sleep(index / count * intervalMs);
+  signal.throwIfAborted();
   const registered = { kind: "registered", heartbeatIntervalMs: intervalMs };
   assert.deepEqual(await client.register(limits), registered);
   const tookMs: number[] = [];
   while (tookMs.length < HEARTBEATS) {
     await sleep(intervalMs);
+    signal.throwIfAborted();
     const sentMs = performance.now();
     assert.deepEqual(await client.heartbeat(limits), { kind: "alive" });
     tookMs.push(performance.now() - sentMs);
