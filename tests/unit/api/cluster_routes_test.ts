@@ -89,14 +89,18 @@ Deno.test("clusterRoutes() answers 503 beyond the limit of streams, and accepts 
 });
 
 Deno.test("clusterRoutes() disconnects a client that does not read, without affecting others", async () => {
-  await using started = start({ beatIntervalMs: 5, maxUnreadMs: 50 });
+  // Time passes only while the quick client reads, so a busy machine cannot make it late, too.
+  let nowMs = 0;
+  await using started = start({ beatIntervalMs: 5, maxUnreadMs: 50, now: () => nowMs });
   using slow = await send(started.server, STREAM);
   using quick = await send(started.server, STREAM);
   await until(() => started.hub.size, (size) => size === 2);
   let isReading = true;
   const reading = (async () => {
     const piece = new Uint8Array(1024 * 1024);
-    while (isReading && await quick.read(piece) !== null);
+    for (let count; isReading && (count = await quick.read(piece)) !== null;) {
+      nowMs += 2 * count / piece.length;
+    }
   })();
   // More than all buffers on the way can hold.
   const large = { text: "x".repeat(1024 * 1024) };
