@@ -1,5 +1,5 @@
 import { basename, join, resolve } from "node:path";
-import { abandonAfter } from "../base/async/abortable.ts";
+import { runTool } from "../os/run_tool.ts";
 import { KEYS } from "../config/keys.ts";
 import { instanceName } from "../hosts/daemons/settings.ts";
 import { shortHash } from "../state/files/archive.ts";
@@ -120,19 +120,11 @@ export class Launch {
 
   /** Removes the temporary directories of the last run, which must be dead. */
   async cleanUp(): Promise<void> {
-    const [program, ...args] = [
-      ...LAUNCHER,
-      ...[this.#prefix, ...this.#temporaryDirectories("").directories, "--"],
-    ];
-    const child = new Deno.Command(program, { args, stdin: "null", stdout: "null" }).spawn();
-    const limit = { act: "Removing the temporary files", timeoutMs: REMOVE_TIMEOUT_MS };
-    try {
-      await abandonAfter(() => child.status, limit);
-    } catch (error) {
-      // The next run must not lose its files to this process, and removes the rest itself.
-      child.kill("SIGKILL");
-      throw error;
-    }
+    // After a timeout, the next run removes the rest.
+    await runTool(
+      [...LAUNCHER, this.#prefix, ...this.#temporaryDirectories("").directories, "--"],
+      { act: "Removing the temporary files", timeoutMs: REMOVE_TIMEOUT_MS },
+    );
   }
 
   #jobManagerCommand(common: readonly string[], application?: Application): string[] {

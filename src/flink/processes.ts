@@ -1,4 +1,5 @@
 import { dirname, join } from "node:path";
+import { runTool } from "../os/run_tool.ts";
 import { findProcesses, type ProcessDetails } from "../hosts/daemons/process_table.ts";
 import { canonicalConfDir, type DaemonSettings } from "../hosts/daemons/settings.ts";
 import { APPLICATION_DAEMON, FLINK_DAEMONS, type FlinkKind } from "./distribution.ts";
@@ -33,15 +34,20 @@ export async function findJvms(
 
 /** Stops the daemons that Flink's scripts have started in the background. */
 export async function stopWithFlinkScript(kind: Kind, settings: DaemonSettings): Promise<void> {
-  const { homeDir, confDir, timeouts } = settings;
+  const { homeDir, confDir, timeouts, output } = settings;
   const jvms = await findJvms(kind, settings);
   for (const { service, mainClass } of PROGRAMS[kind]) {
     if (!jvms.some(({ argv }) => argv.includes(mainClass))) continue;
-    await new Deno.Command("bash", {
-      args: [join(homeDir, "bin/flink-daemon.sh"), "stop-all", service],
-      env: { FLINK_CONF_DIR: confDir },
-      stdin: "null",
-      signal: AbortSignal.timeout(timeouts.lockMs),
-    }).spawn().status;
+    const { stdout, stderr } = await runTool(
+      ["bash", join(homeDir, "bin/flink-daemon.sh"), "stop-all", service],
+      {
+        act: "flink-daemon.sh",
+        cwd: ".",
+        env: { FLINK_CONF_DIR: confDir },
+        timeoutMs: timeouts.lockMs,
+      },
+    ).catch((error: Error) => ({ stdout: "", stderr: `[WARN] ${error.message}.` }));
+    if (stdout) output.print(stdout.trimEnd());
+    if (stderr) output.printError(stderr.trimEnd());
   }
 }

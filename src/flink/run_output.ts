@@ -1,5 +1,6 @@
 import { abandonAfter } from "../base/async/abortable.ts";
 import { shortText } from "../base/text/printable.ts";
+import { toolOutput } from "../os/run_tool.ts";
 
 /** What the output of a run says about its end. */
 export interface CrashCause {
@@ -117,10 +118,6 @@ function tail(
   path: string,
   { bytes, signal }: { bytes: number; signal: AbortSignal },
 ): Promise<string> {
-  const read = async (signal: AbortSignal) => {
-    const args = ["-c", `${bytes}`, "--", path];
-    const { stdout } = await new Deno.Command("tail", { args, stderr: "null", signal }).output();
-    return new TextDecoder().decode(stdout);
-  };
-  return abandonAfter(read, { act: "Reading", timeoutMs: TIMEOUT_MS, signal }).catch(() => "");
+  const argv = ["tail", "-c", `${bytes}`, "--", path];
+  return toolOutput(argv, { timeoutMs: TIMEOUT_MS, signal }).catch(() => "");
 }

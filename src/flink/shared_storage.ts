@@ -7,6 +7,7 @@
 import { join } from "node:path";
 import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import { delay } from "../base/async/delay.ts";
+import { runTool } from "../os/run_tool.ts";
 import { failureText } from "../diagnosis/text.ts";
 import { shortHash } from "../state/files/archive.ts";
 import { withoutComments } from "../supervisor/launch/shell.ts";
@@ -55,13 +56,12 @@ export async function checkStorage(
 }
 
 async function runScript(args: readonly string[]): Promise<string[]> {
-  const { success, stdout, stderr } = await new Deno.Command("sh", {
-    args: ["-c", withoutComments(script), "masterd-storage", ...args],
-    stdin: "null",
+  const { success, stdout, stderr } = await runTool(
+    ["sh", "-c", withoutComments(script), "masterd-storage", ...args],
     // Later than the check, which names the cause.
-    signal: AbortSignal.timeout(2 * CHECK_TIMEOUT_MS),
-  }).output();
-  const lines = (bytes: Uint8Array) => new TextDecoder().decode(bytes).split("\n").filter(Boolean);
+    { timeoutMs: 2 * CHECK_TIMEOUT_MS, waitsForEnd: true },
+  );
+  const lines = (text: string): string[] => text.split("\n").filter(Boolean);
   if (!success) throw new Error(lines(stderr).at(-1)?.replace(/^.*: /, ""));
   return lines(stdout);
 }

@@ -149,6 +149,7 @@ export function spawnShell(
     ? ["timeout", ["-k", "4", "0", "bash", "-c", script]]
     : ["ssh", [...sshArguments(host, ssh.options), "--", remoteCommand(script, { isLogin })]];
   try {
+    // deno-lint-ignore masterd/run-tool -- callers talk to the shell while it runs
     return new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
   } catch (cause) {
     if (!host.isLocal) ssh.onFailure?.();

@@ -12,6 +12,7 @@ import { resolve } from "../net/name_lookup.ts";
 import { bootId } from "../os/boot_id.ts";
 import { readKernelLink } from "../os/libc.ts";
 import { listeningInodes } from "../os/netlink.ts";
+import { runTool } from "../os/run_tool.ts";
 import { portOf } from "../supervisor/health/network_probe.ts";
 import { withoutComments } from "../supervisor/launch/shell.ts";
 import script from "./socket_owner.sh" with { type: "text" };
@@ -109,15 +110,8 @@ export class PortWatch {
       `${Deno.pid}`,
       ...units,
     ];
-    const { stdout } = await new Deno.Command("/bin/sh", {
-      args,
-      cwd: "/",
-      stdin: "null",
-      stderr: "null",
-      signal,
-    }).output();
-    const [, pid, kind, name] = /^(\d+) (own|other) (.*)/.exec(new TextDecoder().decode(stdout)) ??
-      [];
+    const { stdout } = await runTool(["sh", ...args], { timeoutMs: INTERVAL_MS, signal });
+    const [, pid, kind, name] = /^(\d+) (own|other) (.*)/.exec(stdout) ?? [];
     // systemd holds it for a socket unit, and those have findings of their own.
     if (pid === "1" && units.length > 0 && this.#options.phase() === "absent") return null;
     return {

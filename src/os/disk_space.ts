@@ -1,5 +1,6 @@
 import { dirname, resolve } from "node:path";
 import { abandonAfter } from "../base/async/abortable.ts";
+import { runTool } from "./run_tool.ts";
 
 /** What `df` reports about a mounted file system. */
 export interface Disk {
@@ -34,14 +35,8 @@ export async function findDisks(
 
 async function askDf(paths: readonly string[], signal: AbortSignal): Promise<readonly Disk[]> {
   const directories = await Promise.all(paths.map((path) => nearestExisting(resolve(path))));
-  const { stdout } = await new Deno.Command("df", {
-    args: ["-PTk", "--", ...directories],
-    cwd: "/",
-    env: { LC_ALL: "C" },
-    stderr: "null",
-    signal,
-  }).output();
-  return parseDisks(new TextDecoder().decode(stdout));
+  const options = { env: { LC_ALL: "C" }, timeoutMs: LIMIT_MS, signal };
+  return parseDisks((await runTool(["df", "-PTk", "--", ...directories], options)).stdout);
 }
 
 /** Reads what `df -PTk` prints. */

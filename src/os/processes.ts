@@ -1,4 +1,3 @@
-import { abandonAfter } from "../base/async/abortable.ts";
 import { libc, listKernelDirectory, readKernelFile, readKernelLink } from "./libc.ts";
 
 export interface ProcessStatus {
@@ -21,7 +20,6 @@ const RLIMIT_NOFILE = 7;
 const RLIMIT_LOCKS = 10;
 const WNOHANG = 1;
 const [EPERM, ESRCH] = [1, 3];
-const PRLIMIT_TIMEOUT_MS = 5000;
 
 /** The processes that this user may see, in ascending order. Throws rather than return an unreliable list. */
 export function listProcesses(): number[] {
@@ -105,23 +103,6 @@ export function setLockLimit(pid: number, limit: number): boolean {
   if (libc().prlimit(pid, RLIMIT_LOCKS, null, limits) !== 0) return false;
   limits[0] = limit === Infinity ? -1n : BigInt(limit);
   return libc().prlimit(pid, RLIMIT_LOCKS, limits, null) === 0;
-}
-
-/** The same with the IDs of the process. Root in a container usually lacks CAP_SYS_RESOURCE, but can do this. */
-export async function setLockLimitAsOwner(
-  pid: number,
-  limit: number,
-  signal: AbortSignal,
-): Promise<boolean> {
-  const [, uid, gid] =
-    /^Uid:\s(\d+).*\nGid:\s(\d+)/m.exec(readKernelFile(`/proc/${pid}/status`) ?? "") ?? [];
-  if (Deno.uid() !== 0 || uid === undefined) return false;
-  const args = [`--pid=${pid}`, `--locks=${limit}:`];
-  const options = { args, uid: Number(uid), gid: Number(gid), clearEnv: true, cwd: "/" };
-  return await abandonAfter(
-    (signal) => new Deno.Command("/usr/bin/prlimit", { ...options, signal }).output(),
-    { act: "prlimit", timeoutMs: PRLIMIT_TIMEOUT_MS, signal },
-  ).then(({ success }) => success, () => false);
 }
 
 /** The maximum number of file descriptors of this process. */

@@ -1,14 +1,15 @@
+import { isTimeoutError } from "../base/async/abortable.ts";
+import { runTool } from "./run_tool.ts";
+
 // The user database may be on a server that does not respond.
 const USER_LIMIT_MS = 10_000;
 
 /** The name of the current user; undefined if it has none. */
 export async function currentUser(): Promise<string | undefined> {
-  const { success, stdout } = await new Deno.Command("id", {
-    args: ["-un"],
-    stderr: "null",
-    signal: AbortSignal.timeout(USER_LIMIT_MS),
-  }).output();
-  return success ? new TextDecoder().decode(stdout).trim() : undefined;
+  const result = await runTool(["id", "-un"], { timeoutMs: USER_LIMIT_MS }).catch((error) => {
+    if (!isTimeoutError(error)) throw error;
+  });
+  return result?.success ? result.stdout.trim() : undefined;
 }
 
 /** The name of the current user in /etc/passwd, which takes 10 ms less than `currentUser()`. */

@@ -1,6 +1,7 @@
 /// <reference lib="deno.unstable" />
 import { layers } from "./layers.ts";
 import { processEdge } from "./process_edge.ts";
+import { runTool } from "./run_tool.ts";
 import { testImports } from "./test_imports.ts";
 import { wallClock } from "./wall_clock.ts";
 import { weakSignal } from "./weak_signal.ts";
@@ -11,6 +12,7 @@ const plugin: Deno.lint.Plugin = {
   rules: {
     "layers": layers,
     "process-edge": processEdge,
+    "run-tool": runTool,
     "test-imports": testImports,
     "wall-clock": wallClock,
     "weak-signal": weakSignal,

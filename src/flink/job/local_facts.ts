@@ -1,9 +1,9 @@
 /** What a supervisor finds out about its application. Other processes read the files, because a dead NFS server would block this one. */
 import { dirname, resolve } from "node:path";
-import { abandonAfter, abortable } from "../../base/async/abortable.ts";
+import { abortable } from "../../base/async/abortable.ts";
 import { delay } from "../../base/async/delay.ts";
-import { TimeLimit } from "../../base/async/time_limit.ts";
-import { fields, parseObject } from "../../base/json_document.ts";
+import { fields, parseJson } from "../../base/json_document.ts";
+import { runTool } from "../../os/run_tool.ts";
 import {
   type Application,
   type ApplicationEnd,
@@ -36,7 +36,7 @@ export async function describeEnd(
   const { flink, signal } = options;
   const outcome = end.outcome === "ended" && await storedOutcome(application, options) ||
     end.outcome;
-  const lines = linesOf(await outputOf(tracesCommand(application, flink), signal));
+  const lines = (await outputOf(tracesCommand(application, flink), signal)).split("\n");
   const ended = { ...application, end: { ...end, outcome } };
   const traces = parseTraces(lines, { application: ended, flink });
   const { exception, hasFinished } = traces;
@@ -57,7 +57,7 @@ export async function followJars(
   application: Application,
   { flink, onJars, signal }: Options & { onJars: (jars: Jars) => void },
 ): Promise<void> {
-  const [program, ...args] = listCommand(application.arguments ?? [], flink);
+  const argv = listCommand(application.arguments ?? [], flink);
   const paths = new Set(["lib", "usrlib"]);
   const follow = (jars: Jars = {}) =>
     Object.keys(jars).forEach((path) => paths.add(path).add(dirname(path)));
@@ -73,14 +73,11 @@ export async function followJars(
       stamp += `${info?.ino} ${info?.size} ${info?.ctime?.getTime()}\n`;
     }
     if (stamp === known) continue;
-    const list = async () => {
-      using limit = new TimeLimit({ ms: JAR_TIMEOUT_MS, signal });
-      return await new Deno.Command(program!, { args, signal: limit.signal }).output();
-    };
-    const result = await abortable(list().catch(() => undefined), signal);
+    const result = await runTool(argv, { timeoutMs: JAR_TIMEOUT_MS, signal, waitsForEnd: true })
+      .catch(() => undefined);
     if (!result?.success) continue;
     known = stamp;
-    const jars = parseJars(linesOf(result.stdout));
+    const jars = parseJars(result.stdout.split("\n"));
     follow(jars);
     onJars(jars);
   }
@@ -94,17 +91,10 @@ async function storedOutcome(
   const directory = url && localPath(url, flink);
   if (!directory) return undefined;
   const output = await outputOf(["cat", `${directory}/job/${application.jobId}.json`], signal);
-  return OUTCOMES.get(fields(parseObject(output).result)["application-status"]);
+  return OUTCOMES.get(fields(fields(parseJson(output)).result)["application-status"]);
 }
 
 /** Empty if the command cannot run, or hangs. */
-function outputOf([program, ...args]: readonly string[], signal: AbortSignal): Promise<Uint8Array> {
-  return abandonAfter(
-    async (signal) => (await new Deno.Command(program!, { args, signal }).output()).stdout,
-    { act: "Reading", timeoutMs: TIMEOUT_MS, signal },
-  ).catch(() => new Uint8Array());
-}
-
-function linesOf(output: Uint8Array): string[] {
-  return new TextDecoder().decode(output).split("\n");
+function outputOf(argv: readonly string[], signal: AbortSignal): Promise<string> {
+  return runTool(argv, { timeoutMs: TIMEOUT_MS, signal }).then(({ stdout }) => stdout, () => "");
 }

@@ -20,6 +20,7 @@ export async function launchInBackground(
   settings: DaemonSettings,
 ): Promise<{ instance: Instance; status: Promise<Deno.CommandStatus> }> {
   const readyFile = instanceFile({ name, pidFile: ownPidFile(settings) }, "ready");
+  // deno-lint-ignore masterd/run-tool -- it becomes a daemon
   const child = new Deno.Command("bash", {
     args: [...shellArguments(name, settings), readyFile, logFileOf(name, settings), ...command],
     stdin: "piped",

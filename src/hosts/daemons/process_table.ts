@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from "node:timers/promises";
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
+import { toolOutput } from "../../os/run_tool.ts";
 import { OperationError } from "../errors.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import findScript from "./find_processes.sh" with { type: "text" };
@@ -100,20 +100,10 @@ function parseStat(stat: string): ProcessStatus | undefined {
 
 /** Deno can read /proc only with all permissions. */
 async function readProc(script: string, args: readonly string[]): Promise<string> {
-  const run = (signal: AbortSignal) =>
-    new Deno.Command("bash", {
-      // With -p, Bash ignores BASH_ENV, SHELLOPTS and exported functions.
-      args: ["--norc", "-pc", script, "bash", ...args],
-      env: { LC_ALL: "C" },
-      cwd: "/",
-      stdin: "null",
-      signal,
-    }).output();
-  const failure = (reason: string) => new OperationError(`Cannot list processes: ${reason}.`);
-  const limit = { act: "reading /proc", timeoutMs: READ_TIMEOUT_MS };
-  const { success, stdout, stderr } = await abandonAfter(run, limit).catch((error: Error) => {
-    throw failure(error.message);
+  // With -p, Bash ignores BASH_ENV, SHELLOPTS and exported functions.
+  const argv = ["bash", "--norc", "-pc", script, "bash", ...args];
+  const options = { act: "reading /proc", timeoutMs: READ_TIMEOUT_MS, env: { LC_ALL: "C" } };
+  return await toolOutput(argv, options).catch((cause: Error) => {
+    throw new OperationError(`Cannot list processes: ${cause.message}.`, { cause });
   });
-  if (!success) throw failure(new TextDecoder().decode(stderr).trim());
-  return new TextDecoder().decode(stdout);
 }

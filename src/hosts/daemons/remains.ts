@@ -1,11 +1,11 @@
 import { rm } from "node:fs/promises";
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_OK, EXIT_PROCESSES_LEFT, EXIT_STILL_HELD } from "../../base/exit_codes.ts";
 import { OperationError } from "../errors.ts";
 import { filesIn, type Instance } from "./pid_file.ts";
 import { awaitExit, sendSignal } from "./process_table.ts";
 import { type DaemonSettings, instanceFile, logFileOf } from "./settings.ts";
 import { ignoreMissing } from "../../os/files.ts";
+import { runTool } from "../../os/run_tool.ts";
 import { readReloadFile, reloadFile } from "../../reload/reload_file.ts";
 import { CLEANUP_DUE_MESSAGE } from "../../supervisor/command_state.ts";
 
@@ -76,15 +76,10 @@ async function releaseSession(
   const file = instanceFile(instance, "session");
   if (!await Deno.lstat(file).catch(ignoreMissing)) return EXIT_OK;
   const logFile = logFileOf(instance.name, settings);
-  const release = (signal: AbortSignal) =>
-    new Deno.Command("sh", {
-      args: ["-c", 'exec "$0" release --session-file "$1" 2>>"$2"', program, file, logFile],
-      stdin: "null",
-      stdout: "null",
-      signal,
-    }).spawn().status;
-  const limit = { act: "Releasing", timeoutMs: timeouts.releaseMs };
-  const code = await abandonAfter(release, limit).then(({ code }) => code, () => undefined);
+  const script = 'exec "$0" release --session-file "$1" >/dev/null 2>>"$2"';
+  const options = { cwd: ".", timeoutMs: timeouts.releaseMs };
+  const code = await runTool(["sh", "-c", script, program, file, logFile], options)
+    .then(({ code }) => code, () => undefined);
   if (code !== EXIT_OK) {
     output.printError(
       `[WARN] The session of ${kind} daemon ${instance.name} is not released: see ${logFile}`,

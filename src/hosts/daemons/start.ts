@@ -1,6 +1,5 @@
 import { rm } from "node:fs/promises";
 import { setTimeout as sleep } from "node:timers/promises";
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_FAILED } from "../../base/exit_codes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { currentUser } from "../../os/user_name.ts";
@@ -14,6 +13,7 @@ import { cleanUpAfter, removeFilesOf } from "./remains.ts";
 import { type DaemonSettings, instanceFile, logFileOf, ownPidFile } from "./settings.ts";
 import { stopInstance } from "./stop.ts";
 import { ignoreMissing } from "../../os/files.ts";
+import { runTool } from "../../os/run_tool.ts";
 
 export interface StartRequest {
   /** By default the smallest free number. */
@@ -143,14 +143,12 @@ async function requireDirectory(path: string): Promise<void> {
     throw new OperationError(`Cannot create the directory ${path}: ${cause.message}`, { cause });
   });
   // Creating a file as a test would leave it behind if the start is killed.
-  const args = ["-c", '[ -w "$0" ] && [ -x "$0" ] || stat -L -c %U -- "$0"', path];
-  const { stdout } = await abandonAfter(
-    (signal) => new Deno.Command("sh", { args, signal }).output(),
-    { act: "the check", timeoutMs: CHECK_TIMEOUT_MS },
-  ).catch((cause) => {
+  const argv = ["sh", "-c", '[ -w "$0" ] && [ -x "$0" ] || stat -L -c %U -- "$0"', path];
+  const limit = { act: "the check", timeoutMs: CHECK_TIMEOUT_MS };
+  const { stdout } = await runTool(argv, limit).catch((cause) => {
     throw new OperationError(`Cannot use the directory ${path}: ${cause.message}`, { cause });
   });
-  const owner = new TextDecoder().decode(stdout).trim();
+  const owner = stdout.trim();
   if (owner === "") return;
   const user = await currentUser() ?? Deno.uid();
   throw new OperationError(

@@ -1,4 +1,3 @@
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { EXIT_NO_PROGRAM } from "../../base/exit_codes.ts";
 import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import type { Configuration } from "../../config/configuration.ts";
@@ -20,6 +19,7 @@ import { HostCalls } from "../host_calls.ts";
 import { pipeToShell, runShell } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { runTool } from "../../os/run_tool.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import receiveScript from "./receive_configuration.sh" with { type: "text" };
 import {
@@ -219,18 +219,13 @@ export async function deployConfiguration(
   const { installation, signal } = operation;
   const { confDir } = installation;
   // The checksum of gzip detects an incomplete transfer.
-  const args = ["tar", "-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
-  // With env, a missing tar is a message like its other errors.
-  const { success, stdout, stderr } = await abandonAfter(
-    (signal) => new Deno.Command("env", { args, signal }).output(),
-    { act: "tar", timeoutMs: operation.ssh.timeoutMs, signal },
-  ).catch((cause) => {
+  const argv = ["tar", "-czf", "-", "-C", confDir, `--exclude=./${SERIAL_FILE}`, "."];
+  const limit = { timeoutMs: operation.ssh.timeoutMs, signal };
+  const { success, stdoutBytes, stderr } = await runTool(argv, limit).catch((cause) => {
     signal.throwIfAborted();
     throw new OperationError(`Cannot read ${confDir}: ${cause.message}`, { cause });
   });
-  if (!success) {
-    throw new OperationError(`Cannot read ${confDir}: ${new TextDecoder().decode(stderr).trim()}`);
-  }
+  if (!success) throw new OperationError(`Cannot read ${confDir}: ${stderr.trim()}`);
   const directory = quoted(confDir);
   const calls = new HostCalls(operation);
   const found = await fetchSerials(hosts, { ...operation, directory: confDir, calls });
@@ -245,7 +240,7 @@ export async function deployConfiguration(
   } masterd ${directory} && ${record}`;
   await calls.forEach(
     hosts.filter((host) => calls.failureOf(host) === undefined),
-    (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdout]).stream() }),
+    (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdoutBytes]).stream() }),
   );
   calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);
   return calls.exitCode;

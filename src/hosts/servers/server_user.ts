@@ -70,7 +70,7 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
     ],
     // The variables of root may contain secrets, and name directories that the user cannot enter.
     ...["env", "-i", `PATH=${SYSTEMD_PATH}`, ...ownProgram(), "zookeeper-start", "step"],
-  ], { input: JSON.stringify(step), cwd: "/", timeoutMs: 2 * TRIAL_TIMEOUT_MS });
+  ], { input: JSON.stringify(step), timeoutMs: 2 * TRIAL_TIMEOUT_MS });
   return v.parse(StartReport, JSON.parse(reply));
 }
 

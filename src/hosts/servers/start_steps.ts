@@ -111,7 +111,6 @@ async function check(start: NextStart, step: StartStep): Promise<void> {
   const { dataDir, dataLogDir = dataDir } = start;
   await call(
     ["sh", "-c", script, "sh", dataDir, `${dataDir}/${APACHE}`, `${dataLogDir}/${APACHE}`],
-    { cwd: "/" },
   );
   await tryJava(start.apache, start);
 }

@@ -30,7 +30,7 @@ export async function tryJava(apache: ApacheCopy, start: NextStart): Promise<voi
     if (await sha256Of(jar) === apache.shipped!.sums.get(basename(jar))) continue;
     throw damagedJar(jar);
   }
-  await call([...await sharingJava(apache, start), "-version"], { cwd: "/" }).catch((cause) => {
+  await call([...await sharingJava(apache, start), "-version"]).catch((cause) => {
     throw new StartError(`Java does not start: ${cause.message}`, { cause });
   });
 }
@@ -49,6 +49,7 @@ export async function tryServer(
   await Deno.writeTextFile(join(dataDir, "myid"), "1\n");
   await Deno.writeTextFile(configFile, trialConfig(start.zooCfg, { dataDir, ports }));
   // `timeout` also ends the server if this process is killed.
+  // deno-lint-ignore masterd/run-tool -- the server is queried while it runs
   const child = new Deno.Command("timeout", {
     args: [
       "--kill-after=5",

@@ -3,15 +3,16 @@ import { resolve } from "node:path";
 import { EXIT_TIMEOUT } from "../../base/exit_codes.ts";
 import type { Environment } from "../../config/environment.ts";
 import { type Scope, unitDirectory } from "../../os/systemd/boot.ts";
+import { runTool } from "../../os/run_tool.ts";
 import { OperationError } from "../errors.ts";
 
 /** That of RHEL 8. It ignores the newer settings of the units, without which they are still safe. */
 const MIN_VERSION = 239;
 const CALL_TIMEOUT_MS = 60_000;
+const KILL_AFTER_MS = 5000;
 
 interface CallOptions {
   input?: string;
-  cwd?: string;
   timeoutMs?: number;
 }
 
@@ -64,8 +65,7 @@ export class Systemd {
 
   /** Runs a command of systemctl that needs no rights. */
   query(args: readonly string[]): Promise<string> {
-    // In a daemon, newer versions of systemctl would report their own exit as that of the unit.
-    return call(["env", "-u", "NOTIFY_SOCKET", ...this.#systemctl, ...args], { cwd: "/" });
+    return call([...this.#systemctl, ...args]);
   }
 
   /** The last lines of a unit's log; empty if this user may not read them. */
@@ -104,21 +104,17 @@ export class Systemd {
 /** Returns the output of a program, or throws its errors. */
 export async function call(
   argv: readonly string[],
-  { input = "", cwd, timeoutMs = CALL_TIMEOUT_MS }: CallOptions = {},
+  { input, timeoutMs = CALL_TIMEOUT_MS }: CallOptions = {},
 ): Promise<string> {
   const seconds = timeoutMs / 1000;
-  const child = new Deno.Command("timeout", {
-    args: ["--foreground", "--kill-after=5", `${seconds}`, ...argv],
-    cwd,
-    stdin: "piped",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-  // The exit code explains a broken pipe.
-  const writing = new Blob([input]).stream().pipeTo(child.stdin).catch(() => {});
-  const [{ code, stdout, stderr }] = await Promise.all([child.output(), writing]);
-  const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes).trim();
-  if (code === 0) return decode(stdout);
+  // `timeout` begins with SIGTERM, which sudo passes on to its program.
+  const { code, stdout, stderr } = await runTool(
+    ["timeout", "--foreground", `--kill-after=${KILL_AFTER_MS / 1000}`, `${seconds}`, ...argv],
+    { act: argv.join(" "), input, timeoutMs: timeoutMs + 2 * KILL_AFTER_MS },
+  ).catch((cause) => {
+    throw new OperationError(cause.message, { cause });
+  });
+  if (code === 0) return stdout.trim();
   const cause = code === EXIT_TIMEOUT ? `not done within ${seconds} seconds` : `exit code ${code}`;
-  throw new OperationError(decode(stderr).replaceAll("\n", " ") || `${argv.join(" ")}: ${cause}`);
+  throw new OperationError(stderr.trim().replaceAll("\n", " ") || `${argv.join(" ")}: ${cause}`);
 }

@@ -1,5 +1,5 @@
 import { constants } from "node:os";
-import { abandonAfter } from "../../base/async/abortable.ts";
+import { runTool } from "../run_tool.ts";
 
 /**
  * With `KillMode=mixed`, the watchdog signals only the daemon. If that dies of it, systemd waits for ExecStopPost=
@@ -25,16 +25,13 @@ export async function readWatchdogReach(
   signal: AbortSignal,
 ): Promise<WatchdogReach | undefined> {
   if (!unit) return undefined;
-  const args = [
-    // Otherwise, newer versions of systemctl report their own exit.
-    ...["-u", "NOTIFY_SOCKET", "sh", "-c", '"$0" --version; exec "$0" "$@"', "systemctl"],
+  const argv = [
+    ...["sh", "-c", '"$0" --version; exec "$0" "$@"', "systemctl"],
     MANAGERPID === "1" ? "--system" : "--user",
     ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec,ExecStartPost", "--", unit],
   ];
-  return await abandonAfter(
-    (signal) => new Deno.Command("env", { args, cwd: "/", stderr: "null", signal }).output(),
-    { act: "systemctl", timeoutMs: QUERY_LIMIT_MS, signal },
-  ).then(({ stdout }) => watchdogReachOf(new TextDecoder().decode(stdout)), () => undefined);
+  return await runTool(argv, { timeoutMs: QUERY_LIMIT_MS, signal })
+    .then(({ stdout }) => watchdogReachOf(stdout), () => undefined);
 }
 
 /** Judges the output of `systemctl --version` and `systemctl show`. */

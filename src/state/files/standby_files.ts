@@ -4,6 +4,7 @@ import { delay } from "../../base/async/delay.ts";
 import { findDisks } from "../../os/disk_space.ts";
 import type { StandbyFiles } from "../status.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
+import { runTool } from "../../os/run_tool.ts";
 import { StateError } from "../errors.ts";
 import type { StateReader } from "../state_reader.ts";
 import type { Manifest } from "./archive.ts";
@@ -145,10 +146,10 @@ async function checkAccess(
     ...directory,
     ...foreign.map(({ path }) => path),
   ];
-  const { stdout } = await new Deno.Command("sh", { args, cwd: "/", signal }).output();
+  const { stdout } = await runTool(["sh", ...args], { timeoutMs: CHECK_LIMIT_MS, signal });
   if (stdout.length === 0) return;
   throw new Error(
-    `${new TextDecoder().decode(stdout)} is not writable for the user with the ID ${Deno.uid()}; ` +
+    `${stdout} is not writable for the user with the ID ${Deno.uid()}; ` +
       "check its owner, and under systemd ReadWritePaths=",
   );
 }

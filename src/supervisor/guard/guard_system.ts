@@ -69,6 +69,7 @@ export interface GuardProcess extends Pick<Deno.ChildProcess, "pid" | "stdin" | 
 function spawnGuard(argv: readonly string[]): GuardProcess {
   const [program, ...args] = argv;
   if (program === undefined) throw new TypeError("Cannot start a guard: no program is given");
+  // deno-lint-ignore masterd/run-tool -- a guard has no time limit
   return new Deno.Command(program, {
     args,
     // In its own session, so that it gets no signals for the daemon's process group or terminal.

@@ -27,6 +27,7 @@ export class GuardedCommand {
       cgroup: workload.cgroup,
     });
     const [program, ...args] = [...normalPriority(), ...argv];
+    // deno-lint-ignore masterd/run-tool -- it becomes the user's command
     this.#child = new Deno.Command(program!, {
       args,
       env: { ...shellSettings(), ...env, MASTERD_WORKLOAD_ID: workload.id },

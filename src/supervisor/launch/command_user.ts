@@ -1,4 +1,4 @@
-import { abandonAfter } from "../../base/async/abortable.ts";
+import { toolOutput } from "../../os/run_tool.ts";
 import type { Argv } from "../command_options.ts";
 
 /** Resolved once, so that a failover does not depend on a directory server. */
@@ -73,12 +73,6 @@ export function asUser({ name, uid, gid, groups, home }: CommandUser): Argv {
   ];
 }
 
-async function outputOf([program, ...args]: Argv): Promise<string> {
-  const { success, stdout, stderr } = await abandonAfter(
-    (signal) => new Deno.Command(program, { args, signal }).output(),
-    { act: program, timeoutMs: LIMIT_MS },
-  );
-  const text = new TextDecoder().decode(success ? stdout : stderr).trim();
-  if (success) return text;
-  throw new Error(text || `${program} failed`);
+async function outputOf(argv: Argv): Promise<string> {
+  return (await toolOutput(argv, { act: argv[0], timeoutMs: LIMIT_MS })).trim();
 }

@@ -42,6 +42,7 @@ export class ForegroundCommand implements Disposable {
       cgroup,
       ...argv,
     ]);
+    // deno-lint-ignore masterd/run-tool -- it becomes the user's command
     this.#child = new Deno.Command(program, {
       args,
       env: { ...shellSettings(), ...environment, MASTERD_WORKLOAD_ID: id },

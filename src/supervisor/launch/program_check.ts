@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { abandonAfter } from "../../base/async/abortable.ts";
+import { runTool } from "../../os/run_tool.ts";
 import { confined, type Confinement } from "./confinement.ts";
 import { withoutComments } from "./shell.ts";
 import provisionScript from "./may_be_provided.sh" with { type: "text" };
@@ -85,12 +85,7 @@ async function run(
   // A command of another user also starts in a directory that it could not enter.
   const text = `[ "$0" = . ] || cd -- "$0" >/dev/null || exit\n${withoutComments(script)}`;
   const check = confined(["/bin/sh", "-c", text, cwd, ...args], { user });
-  // Deno would enter the current directory again on this thread, and wait for its disk.
-  const entering = { args: ["-c", 'cd -- "$0" && exec "$@"', Deno.cwd(), ...check], cwd: "/" };
-  const { stdout } = await abandonAfter(
-    (signal) =>
-      new Deno.Command("/bin/sh", { ...entering, stdin: "null", stderr: "null", signal }).output(),
-    { act: `Looking for ${args[1]}`, timeoutMs: LIMIT_MS, signal },
-  );
-  return new TextDecoder().decode(stdout).split("\n");
+  const act = `Looking for ${args[1]}`;
+  const { stdout } = await runTool(check, { act, cwd: ".", timeoutMs: LIMIT_MS, signal });
+  return stdout.split("\n");
 }

@@ -1,5 +1,5 @@
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { runTool } from "../../os/run_tool.ts";
 import type { Argv } from "../command_options.ts";
 
 /** The optional programs with which a command is started. */
@@ -13,12 +13,11 @@ export interface HostTools {
 const SEARCH_TIMEOUT_MS = 60_000;
 
 export async function findHostTools(): Promise<HostTools> {
-  const args = ["-c", "command -v bash; exec setpriv --pdeathsig KILL -- true"];
-  const { success, stdout } = await abandonAfter(
-    (signal) => new Deno.Command("sh", { args, stdin: "null", stderr: "null", signal }).output(),
+  const { success, stdout } = await runTool(
+    ["sh", "-c", "command -v bash; exec setpriv --pdeathsig KILL -- true"],
     { act: "Looking for bash and setpriv", timeoutMs: SEARCH_TIMEOUT_MS },
   );
-  const bash = new TextDecoder().decode(stdout).trim() || undefined;
+  const bash = stdout.trim() || undefined;
   return { hasParentDeathSignal: success, bash };
 }
 

@@ -1,7 +1,6 @@
 /** Calls systemd's tools for the units of the program, and reads their answers. The caller's signal limits each call. */
 
-import { abortable } from "../../base/async/abortable.ts";
-import { signalChild } from "../../os/processes.ts";
+import { toolOutput } from "../../os/run_tool.ts";
 
 export type UnitProperties = Readonly<Partial<Record<string, string>>>;
 /** Returns the output of a program, or rejects with its error message. */
@@ -78,22 +77,7 @@ export function isSettled(unit: UnitProperties): boolean {
   return unitCondition(unit) !== "changing" && unit.ActiveState !== "deactivating";
 }
 
-/** A shell loads the program, because this thread waits for that. With the variable, it would report to systemd as the daemon. */
-export async function outputOf(argv: readonly string[], signal: AbortSignal): Promise<string> {
-  signal.throwIfAborted();
-  const args = ["-c", 'unset NOTIFY_SOCKET; exec "$@"', "masterd-units", ...argv];
-  const child = new Deno.Command("sh", {
-    args,
-    cwd: "/",
-    stdin: "null",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-  const { success, stdout, stderr } = await abortable(child.output(), signal).catch((error) => {
-    signalChild(child, "SIGKILL");
-    throw error;
-  });
-  const decoder = new TextDecoder();
-  if (success) return decoder.decode(stdout);
-  throw new Error(decoder.decode(stderr).split("\n")[0] || `${argv.join(" ")} has failed`);
+/** Only the caller knows the limit: a job may take as long as its unit allows. */
+export function outputOf(argv: readonly string[], signal: AbortSignal): Promise<string> {
+  return toolOutput(argv, { timeoutMs: Infinity, signal });
 }

@@ -3,11 +3,10 @@
  * or an unsolicited neighbor advertisement (RFC 4861, 7.2.6).
  * @module
  */
-import { abandonAfter } from "../../base/async/abortable.ts";
 import { isIPv6 } from "../../net/ip_address.ts";
 import { addressBytes } from "../../net/ip_ranges.ts";
 import { readKernelFile } from "../../os/libc.ts";
-import { signalChild } from "../../os/processes.ts";
+import { toolOutput } from "../../os/run_tool.ts";
 import {
   arpRequest,
   type Bytes,
@@ -80,27 +79,10 @@ export async function runScript(
   args: readonly string[],
   { signal }: { signal: AbortSignal },
 ): Promise<string> {
-  signal.throwIfAborted();
   // Users other than root often lack these directories in their PATH.
-  const child = new Deno.Command("sh", {
-    args: ["-c", `PATH=$PATH:/usr/sbin:/sbin\n${script}`, "sh", ...args],
-    cwd: "/",
-    detached: true,
-    stdin: "null",
-    stdout: "piped",
-    stderr: "piped",
-  }).spawn();
-  const limit = { act: `"${args.join(" ")}"`, timeoutMs: RUN_LIMIT_MS, signal };
-  const { success, code, stdout, stderr } = await abandonAfter(() => child.output(), limit)
-    .catch((error) => {
-      signalChild(child, "SIGKILL");
-      throw error;
-    });
-  const decoder = new TextDecoder();
-  if (success) return decoder.decode(stdout).trim();
-  throw new Error(
-    decoder.decode(stderr).split("\n")[0] || `${limit.act} failed with exit code ${code}`,
-  );
+  const argv = ["sh", "-c", `PATH=$PATH:/usr/sbin:/sbin\n${script}`, "sh", ...args];
+  const act = `"${args.join(" ")}"`;
+  return (await toolOutput(argv, { act, timeoutMs: RUN_LIMIT_MS, signal, detached: true })).trim();
 }
 
 /** Without the router flag, neighbors would drop their default routes through the address. */

@@ -8,9 +8,10 @@ import {
   readProcess,
   reap,
   setLockLimit,
-  setLockLimitAsOwner,
   trySignal,
 } from "../../os/processes.ts";
+import { readKernelFile } from "../../os/libc.ts";
+import { runTool } from "../../os/run_tool.ts";
 import {
   isMark,
   killProcesses,
@@ -24,6 +25,7 @@ import { type ReleaseCall, WorkloadKiller } from "./workload_killer.ts";
 /** Wrappers such as `su` change their limits right after the start, so the first checks come sooner. */
 const MARK_CHECKS = { initialMs: 100, maxMs: 2000 };
 const MAX_EXIT_POLL_MS = 50;
+const PRLIMIT_TIMEOUT_MS = 5000;
 
 /**
  * The workload of this process, which becomes its subreaper: whatever the processes do, they remain descendants of
@@ -181,4 +183,19 @@ export class ProcessTree implements AsyncDisposable {
     }
     return reason;
   }
+}
+
+/** Sets the limit with the IDs of the process. Root in a container usually lacks CAP_SYS_RESOURCE, but can do this. */
+async function setLockLimitAsOwner(
+  pid: number,
+  limit: number,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const [, uid, gid] =
+    /^Uid:\s(\d+).*\nGid:\s(\d+)/m.exec(readKernelFile(`/proc/${pid}/status`) ?? "") ?? [];
+  if (Deno.uid() !== 0 || uid === undefined) return false;
+  const argv = ["/usr/bin/prlimit", `--pid=${pid}`, `--locks=${limit}:`];
+  const owner = { uid: Number(uid), gid: Number(gid), clearEnv: true };
+  return await runTool(argv, { ...owner, timeoutMs: PRLIMIT_TIMEOUT_MS, signal })
+    .then(({ success }) => success, () => false);
 }

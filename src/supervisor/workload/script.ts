@@ -81,6 +81,7 @@ export async function runScript(
 }
 
 function spawn({ argv, environment, cwd = "", input }: Script, id: string): Deno.ChildProcess {
+  // deno-lint-ignore masterd/run-tool -- the user's script is a workload, with streamed output
   const child = new Deno.Command("sh", {
     args: ["-c", LAUNCHER, "masterd-script", resolve(cwd), ...normalPriority(), ...argv],
     cwd: "/",

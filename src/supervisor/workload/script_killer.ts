@@ -55,6 +55,7 @@ export class ScriptKiller implements AsyncDisposable {
 
   async #runShell(): Promise<void> {
     try {
+      // deno-lint-ignore masterd/run-tool -- it outlives this process
       const child = new Deno.Command("sh", {
         args: ["-c", RUN_FROM_ENVIRONMENT, "masterd-script-killer"],
         env: scriptEnvironment(SHELL_SCRIPT, this.#program),

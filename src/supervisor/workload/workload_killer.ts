@@ -14,6 +14,7 @@ export class WorkloadKiller implements AsyncDisposable {
   readonly #input: WritableStreamDefaultWriter<Uint8Array>;
 
   constructor({ id, cgroup = "" }: Workload, { program, sessionFile = "" }: ReleaseCall) {
+    // deno-lint-ignore masterd/run-tool -- it outlives this process
     this.#child = new Deno.Command("sh", {
       args: ["-c", RUN_FROM_ENVIRONMENT, "masterd-killer"],
       env: scriptEnvironment(script, [id, cgroup, sessionFile, ...program]),

@@ -115,3 +115,21 @@ Deno.test("weak-signal forbids signals that can be garbage-collected while code 
   assert.match(messages("src/base/async/retry.ts", form).join(), /^masterd\/weak-signal: /);
   assert.deepEqual(messages("src/base/async/retry.ts", `AbortSignal.timeout(5);`), []);
 });
+
+Deno.test("run-tool forbids other ways to start a program in src", () => {
+  const forms = [
+    `new Deno.Command("id");`,
+    `new globalThis.Deno["Command"]("id");`,
+    `const { Command } = Deno;`,
+    `Deno.spawnAndWait("id");`,
+    `import { execFile } from "node:child_process";`,
+    `await import("node:child_process");`,
+  ];
+  for (const form of forms) {
+    assert.match(messages("src/flink/launch.ts", form).join(), /^masterd\/run-tool: /, form);
+    assert.deepEqual(messages("src/os/run_tool.ts", form), [], form);
+    assert.deepEqual(messages("tests/support/process.ts", form), [], form);
+  }
+  const allowed = `let status: Deno.CommandStatus; new Command(Deno.pid).spawn();`;
+  assert.deepEqual(messages("src/flink/launch.ts", allowed), []);
+});

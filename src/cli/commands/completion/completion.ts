@@ -1,7 +1,7 @@
-import { TimeLimit } from "../../../base/async/time_limit.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
+import { runTool } from "../../../os/run_tool.ts";
 import { suggestion } from "../../suggestion.ts";
 import bash from "./bash.sh" with { type: "text" };
 import { findCandidates } from "./candidates.ts";
@@ -27,9 +27,8 @@ export function completion(context: CommandContext): Promise<number> {
 export async function complete({ options, print }: CommandContext): Promise<number> {
   const [program, ...typed] = options.list("");
   const { kind, prefix, words } = await findCandidates(typed, async (args) => {
-    using limit = new TimeLimit({ ms: LIST_LIMIT_MS });
-    const { stdout } = await new Deno.Command(program!, { args, signal: limit.signal }).output();
-    return new TextDecoder().decode(stdout).split("\n").filter(Boolean);
+    return await runTool([program!, ...args], { cwd: ".", timeoutMs: LIST_LIMIT_MS })
+      .then(({ stdout }) => stdout.split("\n").filter(Boolean), () => []);
   });
   print([`${kind} ${prefix}`, ...words].join("\n"));
   return EXIT_OK;

@@ -3,6 +3,7 @@ import type { HighAvailabilityServices } from "../../../coordination/services.ts
 import { electionLayout } from "../../../election/layout.ts";
 import type { LeaderInformation } from "../../../election/leadership.ts";
 import { monotonicNow } from "../../../base/clock.ts";
+import { runTool } from "../../../os/run_tool.ts";
 import { doneRound, type DrilledLeader, type RoundResult } from "./rounds.ts";
 
 export interface KillRoundOptions {
@@ -97,10 +98,6 @@ async function successor(
 async function isJobmanager(pid: number): Promise<boolean> {
   const script =
     'case "$(tr "\\0" " " <"/proc/$0/cmdline")" in *" jobmanager "*) ;; *) exit 1 ;; esac';
-  const { success } = await new Deno.Command("sh", {
-    args: ["-c", script, String(pid)],
-    stderr: "null",
-    signal: AbortSignal.timeout(READ_TIMEOUT_MS),
-  }).output();
-  return success;
+  return await runTool(["sh", "-c", script, String(pid)], { timeoutMs: READ_TIMEOUT_MS })
+    .then(({ success }) => success, () => false);
 }

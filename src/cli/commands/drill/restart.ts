@@ -23,6 +23,7 @@ export async function restartByScript(
   if (!await isInPidFile(pid, pidDir)) return;
   const script = join(programDir, "bin", "jobmanager.sh");
   const run = async (signal: AbortSignal) => {
+    // deno-lint-ignore masterd/run-tool -- the new daemon inherits directory and environment
     const { code } = await new Deno.Command(script, {
       args: ["start", host, String(port), ...args],
       stdin: "null",

@@ -61,6 +61,7 @@ export class ExecCommand {
 
 function start([program, ...args]: readonly string[], env: Record<string, string>) {
   try {
+    // deno-lint-ignore masterd/run-tool -- the user's command keeps directory and terminal
     return new Deno.Command(program!, { args, env: { ...shellSettings(), ...env }, stdin: "null" })
       .spawn();
   } catch (cause) {

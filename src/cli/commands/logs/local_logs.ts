@@ -68,6 +68,7 @@ async function* tail(
 ): AsyncGenerator<string> {
   // -F continues with the new file after a rotation.
   const args = ["-n", `${lines}`, ...(isFollowing ? ["-F"] : []), "--", path];
+  // deno-lint-ignore masterd/run-tool -- following a log has no time limit
   const child = new Deno.Command("tail", { args, stdout: "piped", stderr: "piped", signal })
     .spawn();
   const errors = new Response(child.stderr).text();
