@@ -1,5 +1,5 @@
 /**
- * Cuts the entry of a finding out of the manual, which the binary contains anyway. Import this file only on demand.
+ * Cuts the entry of a finding out of the manual. Import this file only on demand.
  * @module
  */
 import page from "../../docs/reference/findings.md" with { type: "text" };

@@ -7,7 +7,12 @@ import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { listed } from "../base/text/phrases.ts";
 import { quoted } from "../base/text/shell_word.ts";
-import { installFile, writeBundledFiles, writeJars } from "../hosts/bundled_files.ts";
+import {
+  installFile,
+  readBundledFiles,
+  writeBundledFiles,
+  writeJars,
+} from "../hosts/bundled_files.ts";
 import { realPath } from "../hosts/daemons/settings.ts";
 import { sha256Of } from "../hosts/deploy/manifest.ts";
 import { PATH_COPY_FILE } from "../hosts/deploy/path_copy.ts";
@@ -92,8 +97,7 @@ async function provideBinary(homeDir: string, context: CommandContext): Promise<
 async function provideFiles(homeDir: string, { printError }: CommandContext): Promise<void> {
   // A deployed version is complete, and must keep its checksums for a rollback.
   if (ifExists(() => Deno.lstatSync(join(homeDir, "bin")))?.isSymlink) return;
-  const { BUNDLED_FILES } = await import("../hosts/bundled_file_list.ts");
-  const { written, kept, outdated } = writeBundledFiles(BUNDLED_FILES, homeDir);
+  const { written, kept, outdated } = writeBundledFiles(await readBundledFiles(), homeDir);
   writeJars(join(homeDir, JARS_DIRECTORY));
   const directories = [...new Set(written.map((path) => path.split("/")[0]!))];
   if (written.length > 0) printError(`Unpacked ${listed(directories)} in ${homeDir}.`);

@@ -1,7 +1,6 @@
 // deno-fmt-ignore-file
 // @ts-nocheck: Only Deno resolves imports of text, so editors would report each line.
 // The files that the single binary contains. `make manual` generates this list.
-import type { BundledFiles } from "./bundled_files.ts";
 import LICENSE from "../../LICENSE" with { type: "text" };
 import BIN_CLUSTER_STATUS_SH from "../../bin/cluster-status.sh" with { type: "text" };
 import BIN_CONFIG_SH from "../../bin/config.sh" with { type: "text" };
@@ -152,7 +151,7 @@ import EXAMPLES_SYSTEMD_UNIT_MASTERD_RULES from "../../examples/systemd-unit/mas
 import EXAMPLES_SYSTEMD_UNIT_SETTINGS_YAML from "../../examples/systemd-unit/settings.yaml" with { type: "text" };
 import THIRD_PARTY_NOTICES from "../../third_party/NOTICES" with { type: "text" };
 
-export const BUNDLED_FILES: BundledFiles = {
+export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "LICENSE": LICENSE,
   "bin/cluster-status.sh": BIN_CLUSTER_STATUS_SH,
   "bin/config.sh": BIN_CONFIG_SH,

@@ -6,6 +6,7 @@ import { createHash } from "node:crypto";
 import { existsSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { ifExists, writeDraft } from "../os/files.ts";
+import { appendedFiles, readAppendedFile } from "../os/appended_files.ts";
 import { formatSums, parseSums } from "./deploy/manifest.ts";
 import { JAR_LIST, readContainedJars } from "../zookeeper_daemon/shipped_jars.ts";
 import { OperationError } from "./errors.ts";
@@ -17,6 +18,13 @@ export type BundledFiles = Readonly<Record<string, string>>;
 export const WRITTEN_SUMS = ".sha256sums";
 /** The files of an installation that list the checksums of what masterd has put there. */
 export const SUM_FILES = [WRITTEN_SUMS, "SHA256SUMS", "current/sha256sums"];
+
+/** tools/build/binary.sh moves them from the module to an appended file. A plain `deno compile` does not. */
+export async function readBundledFiles(): Promise<BundledFiles> {
+  const file = appendedFiles().find(({ name }) => name === "files.json");
+  if (file === undefined) return (await import("./bundled_file_list.ts")).BUNDLED_FILES;
+  return JSON.parse(new TextDecoder().decode(readAppendedFile(file)));
+}
 
 /**
  * Writes the files that are missing, and replaces the unchanged ones of another version. `kept` are the files that the

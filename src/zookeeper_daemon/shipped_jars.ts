@@ -8,14 +8,12 @@ import { fileURLToPath } from "node:url";
 import { readError } from "../base/file_error.ts";
 import { ignoreMissing } from "../os/files.ts";
 import { builtProgram, ownPackage } from "../os/own_program.ts";
+import { type AppendedFile, appendedFiles, readAppendedFile } from "../os/appended_files.ts";
 
 /** Below `bin`, which all releases deploy. */
 export const JARS_DIRECTORY = "bin/lib/zookeeper";
 /** Only the jars in this list count, because a tarball that is unpacked over another leaves the old ones. */
 export const JAR_LIST = "SHA256SUMS";
-
-/** tools/build/binary.sh appends the offset of the first file in the binary, and `NAME:SIZE` of each file. */
-const INDEX = "@masterd-jars@";
 
 export interface ShippedJars {
   readonly version: string;
@@ -48,29 +46,11 @@ export function readContainedJars(): Map<string, Uint8Array> {
   const files = containedFiles().sort((a, b) =>
     Number(a.name === JAR_LIST) - Number(b.name === JAR_LIST)
   );
-  if (files.length === 0) return new Map();
-  using binary = Deno.openSync(Deno.execPath());
-  return new Map(files.map(({ name, offset, size }) => {
-    const bytes = new Uint8Array(size);
-    binary.seekSync(offset, Deno.SeekMode.Start);
-    for (let at = 0; at < size;) {
-      const count = binary.readSync(bytes.subarray(at));
-      if (count === null) throw new Error(`${Deno.execPath()} is damaged: it ends within ${name}`);
-      at += count;
-    }
-    return [name, bytes];
-  }));
+  return new Map(files.map((file) => [file.name, readAppendedFile(file)]));
 }
 
-function containedFiles(): { name: string; offset: number; size: number }[] {
-  const [, start, ...entries] = INDEX.split(" ");
-  let end = Number(start);
-  return entries.map((entry) => {
-    const [name, size] = entry.split(":");
-    const offset = end;
-    end += Number(size);
-    return { name: name!, offset, size: Number(size) };
-  });
+function containedFiles(): AppendedFile[] {
+  return appendedFiles().filter(({ name }) => name === JAR_LIST || name.endsWith(".jar"));
 }
 
 function parseList(text: string): ShippedJars {

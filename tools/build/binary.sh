@@ -54,22 +54,32 @@ choose_base() { # MACHINE
   echo "Base of the binary: ${base} (SHA-256 verified)"
 }
 
-# Files that Deno embeds take memory in every process. Bytes behind the base are never loaded, so the jars go there,
-# and src/zookeeper_daemon/shipped_jars.ts gets their positions.
-append_jars() {
-  local LC_ALL=C index
-  index="$(stat -L -c %s "${DENORT_BIN}")$(cd -- "${jars}" && stat --printf ' %n:%s' -- *)"
-  sed -i "s|\"@masterd-jars@\"|\"@masterd-jars@ ${index}\"|" "${bundle}"/*.js
+# Replaces the module with the manual, the examples and the scripts by files.json.
+extract_files() {
+  local module
+  module="$(realpath -e -- "${bundle}"/bundled_file_list-*.js)"
+  "${deno}" eval 'console.log(JSON.stringify((await import(Deno.args[0])).BUNDLED_FILES))' "${module}" >"${bundle}/files.json"
+  echo 'export {};' >"${module}"
+}
+
+# Files that Deno embeds take memory in every process. Bytes behind the base are never loaded, so the files of an
+# installation and the jars go there, and src/os/appended_files.ts gets their positions.
+append_files() {
+  local LC_ALL=C index file files=("${bundle}/files.json")
+  [[ -z "${jars}" ]] || files+=("${jars}"/*)
+  index="$(stat -L -c %s "${DENORT_BIN}")"
+  for file in "${files[@]}"; do index+=" ${file##*/}:$(stat -L -c %s -- "${file}")"; done
+  sed -i "s|\"@masterd-appended@\"|\"@masterd-appended@ ${index}\"|" "${bundle}"/*.js
   touch --date=@0 "${bundle}"/*.js
   trap 'rm -f -- "${output}.base"' EXIT
-  cat -- "${DENORT_BIN}" "${jars}"/* >"${output}.base"
-  jars_offset="${index%% *}" DENORT_BIN="${output}.base"
+  cat -- "${DENORT_BIN}" "${files[@]}" >"${output}.base"
+  files_offset="${index%% *}" DENORT_BIN="${output}.base"
 }
 
 # A binary for another architecture gets no other test.
-check_jars() {
-  cmp --ignore-initial="${jars_offset}" --bytes=$(($(stat -c %s "${DENORT_BIN}") - jars_offset)) "${DENORT_BIN}" "${output}" ||
-    { echo "deno compile has moved or changed the jars in ${output}" >&2 && return 1; }
+check_files() {
+  cmp --ignore-initial="${files_offset}" --bytes=$(($(stat -c %s "${DENORT_BIN}") - files_offset)) "${DENORT_BIN}" "${output}" ||
+    { echo "deno compile has moved or changed the appended files in ${output}" >&2 && return 1; }
 }
 
 compile() {
@@ -100,9 +110,10 @@ main() {
   rm -rf "${output}" "${bundle}"
   [[ -n "${TEST_BINARY:-}" ]] || "${deno}" check --frozen main.ts
   "${tools}/build/bundle.sh" "${bundle}" "${compiler}" "${base}"
-  [[ -z "${jars}" ]] || append_jars
+  extract_files
+  append_files
   compile
-  [[ -z "${jars}" ]] || check_jars
+  check_files
   check_binary
   [[ "${output}" != dist/masterd ]] || "${deno}" run --quiet --allow-all "${tools}/build/failover_check.ts" "${output}" "${jars}"
 }

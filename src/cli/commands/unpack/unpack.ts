@@ -1,8 +1,12 @@
 import { resolve } from "node:path";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { VERSION } from "../../../base/version.ts";
-import { BUNDLED_FILES } from "../../../hosts/bundled_file_list.ts";
-import { sumOf, writeBundledFiles, writeJars } from "../../../hosts/bundled_files.ts";
+import {
+  readBundledFiles,
+  sumOf,
+  writeBundledFiles,
+  writeJars,
+} from "../../../hosts/bundled_files.ts";
 import { formatSums, sha256Of } from "../../../hosts/deploy/manifest.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { asLocalFileError } from "../../errors.ts";
@@ -11,7 +15,7 @@ import { JARS_DIRECTORY, readContainedJars } from "../../../zookeeper_daemon/shi
 /** Writes the bundled files with VERSION and SHA256SUMS, so that `upgrade` can treat them like a tarball. */
 export async function unpack(context: CommandContext): Promise<number> {
   const directory = resolve(context.workingDirectory, context.options.operands[0]!);
-  const files = { ...BUNDLED_FILES, VERSION: `${VERSION}\n` };
+  const files = { ...await readBundledFiles(), VERSION: `${VERSION}\n` };
   const sums = new Map(Object.entries(files).map(([path, text]) => [path, sumOf(text)]));
   await asLocalFileError(`write in ${directory}`, async () => {
     sums.set("masterd", await sha256Of(context.programFile!));
