@@ -4,7 +4,7 @@ import { StartError } from "../base/start_error.ts";
 import { ConfigError, formatProblem } from "../base/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { countSuspendedTime } from "../os/boot_clock.ts";
-import { libc, trimMemoryAfterStart } from "../os/libc.ts";
+import { libc, trimMemoryRegularly } from "../os/libc.ts";
 import { lockProgramAfterStart } from "../os/locked_program.ts";
 import { raisePriority } from "../os/priority.ts";
 import { type Command, type CommandGroup, isGroup } from "./command.ts";
@@ -112,7 +112,7 @@ async function runCommand(
       countSuspendedTime();
       // A master first has to read from its configuration whether it has a guard.
       if (name !== "jobmanager") lockProgramAfterStart();
-      trimMemoryAfterStart();
+      trimMemoryRegularly();
     }
     // The checks of a host need it, and it allows nothing that a program could not do.
     if (command.permissions.run === true) libc();

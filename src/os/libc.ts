@@ -82,10 +82,13 @@ export function libc(): Libc {
 
 /** The last modules of a daemon are loaded at its first election. */
 const TRIM_AFTER_MS = [500, 5000];
+const TRIM_INTERVAL_MS = 30_000;
 
-/** Returns the memory that compiling the program has used, which malloc would keep. */
-export function trimMemoryAfterStart(): void {
-  for (const ms of TRIM_AFTER_MS) Deno.unrefTimer(setTimeout(() => libc().malloc_trim(0n), ms));
+/** Returns the memory that V8 has used for compiling and for collecting garbage, which malloc would keep. */
+export function trimMemoryRegularly(): void {
+  const trim = (): void => void libc().malloc_trim(0n);
+  for (const ms of TRIM_AFTER_MS) Deno.unrefTimer(setTimeout(trim, ms));
+  Deno.unrefTimer(setInterval(trim, TRIM_INTERVAL_MS));
 }
 
 const O_WRONLY = 1;
