@@ -85,6 +85,9 @@ check_files() {
 compile() {
   local flags
   mapfile -t flags < <("${tools}/build/runtime_flags.sh")
+  # The launcher chooses these by command, see package/launcher.sh. Here, all commands have the same flags, so
+  # TurboFan stays for the embedded server and the forwarder.
+  flags=("${flags[@]/--v8-flags=/--v8-flags=--optimize-for-size,--no-sparkplug,}")
   # Without --no-code-cache the binary would load code from a file with a predictable name in /tmp.
   MASTERD_DENO="${compiler}" "${deno}" compile --quiet --no-check --no-code-cache --no-prompt "${flags[@]}" \
     "${target[@]}" --output "${output}" "${bundle}/main.js"
