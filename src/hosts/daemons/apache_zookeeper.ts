@@ -37,6 +37,8 @@ const PROBE_TIMEOUT_MS = 2000;
 
 /** Without these, glibc keeps the memory that Java needed only for its start and for compiling. */
 const MALLOC_DEFAULTS = { MALLOC_ARENA_MAX: 1, MALLOC_MMAP_THRESHOLD_: 16384 };
+/** Any option but a property or a heap size. Java must still refuse it if the operator has misspelled it. */
+const CHECKED_OPTION = /(?<!\S)(?!-D|-Xm[sx])\S/;
 
 /** The shipped server and Debian's log with slf4j-simple; an Apache release ignores these options. */
 const LOG_OPTIONS = [
@@ -144,8 +146,14 @@ export function memoryOptions(environment: Environment): string[] {
     ["-XX:MinHeapFreeRatio=20", /HeapFreeRatio|-Xm(in|ax)f/],
     ["-XX:MaxHeapFreeRatio=40", /HeapFreeRatio|-Xm(in|ax)f/],
     ["-XX:+UseSerialGC", /\+Use(G1|Parallel|ConcMarkSweep|Shenandoah|Z)GC/],
+    // Garbage fills the whole young generation, which by default is a third of the heap.
+    ["-XX:NewRatio=5", /NewRatio|NewSize|-Xmn|\+Use\w+GC/],
     ["-XX:TieredStopAtLevel=1", /Tiered/],
     ["-XX:CICompilerCount=1", /Tiered|CICompilerCount/],
+    // Older versions of Java lack the last option, or call it experimental.
+    ["-XX:+IgnoreUnrecognizedVMOptions", CHECKED_OPTION],
+    ["-XX:+UnlockExperimentalVMOptions", CHECKED_OPTION],
+    ["-XX:TrimNativeHeapInterval=30000", CHECKED_OPTION],
   ];
   return [...heap, ...defaults.filter(([, kind]) => !kind.test(own)).map(([option]) => option)];
 }
