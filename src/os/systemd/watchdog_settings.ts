@@ -1,4 +1,5 @@
 import { constants } from "node:os";
+import { poll } from "../../base/async/delay.ts";
 import { runTool } from "../run_tool.ts";
 
 /**
@@ -28,10 +29,20 @@ export async function readWatchdogReach(
   const argv = [
     ...["sh", "-c", '"$0" --version; exec "$0" "$@"', "systemctl"],
     MANAGERPID === "1" ? "--system" : "--user",
-    ...["show", "--property=KillMode,WatchdogSignal,TimeoutAbortUSec,ExecStartPost", "--", unit],
+    ...[
+      "show",
+      "--property=KillMode,WatchdogSignal,TimeoutAbortUSec,ExecStartPost,SubState",
+      "--",
+      unit,
+    ],
   ];
-  return await runTool(argv, { timeoutMs: QUERY_LIMIT_MS, signal })
-    .then(({ stdout }) => watchdogReachOf(stdout), () => undefined);
+  const limits = { timeoutMs: QUERY_LIMIT_MS, signal };
+  // The result of ExecStartPost= is known when the unit has started.
+  return await poll(
+    () => runTool(argv, limits),
+    ({ stdout }) => !/^SubState=start/m.test(stdout),
+    { ...limits, intervalMs: 1000 },
+  ).then(({ stdout }) => watchdogReachOf(stdout), () => undefined);
 }
 
 /** Judges the output of `systemctl --version` and `systemctl show`. */
@@ -41,15 +52,16 @@ export function watchdogReachOf(properties: string): WatchdogReach | undefined {
   );
   const { SIGKILL, SIGCONT } = constants.signals;
   if (mode === undefined) return undefined;
-  const version = Number(/^systemd (\d+)/.exec(properties)?.[1]);
-  const withoutThaw = version === 257 ? "unless-frozen" : "outdated-unit";
-  const best = FAILED_THAW.test(properties)
-    ? "unless-frozen"
-    : version >= 257 && !properties.includes(THAW_MARK)
-    ? withoutThaw
-    : "all";
+  const best = reachWhenFrozen(properties);
   if (mode === "control-group" && Number(signal) === SIGKILL) return best;
   if (timeout === undefined) return "old-systemd";
   const isCurrent = mode === "mixed" && Number(signal) === SIGCONT && timeout === "1ms";
   return isCurrent ? best : "outdated-unit";
+}
+
+function reachWhenFrozen(properties: string): WatchdogReach {
+  if (properties.includes(THAW_MARK)) return FAILED_THAW.test(properties) ? "unless-frozen" : "all";
+  const version = Number(/^systemd (\d+)/.exec(properties)?.[1]);
+  if (version === 257) return "unless-frozen";
+  return version > 257 ? "outdated-unit" : "all";
 }
