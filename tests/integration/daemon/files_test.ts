@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { rankOf } from "../../../src/election/latch_order.ts";
 import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { until } from "../../support/until.ts";
 import { filesCluster } from "../../support/daemons/files_cluster.ts";
@@ -90,6 +91,11 @@ Deno.test("newer files are not replaced without the operator's decision", async 
 
   await t.step("a switchover is refused while saves fail, unless it is forced", async () => {
     await b.until(({ cannotLead }) => cannotLead === undefined);
+    // It takes a new node for its new rank, which would end a switchover to the former one.
+    await until(
+      () => cluster.candidates(),
+      (names) => names.length === 2 && names.every((name) => rankOf(name) === 0),
+    );
     assert.match(await a.cli("switchover", 1), /Cannot save the files: they have 18 MiB/);
     assert.match(await a.cli("rolling-restart", 1), /Cannot save the files/);
     await a.cli("switchover --force");

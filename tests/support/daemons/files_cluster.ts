@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { connect } from "#zookeeper";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { EmbeddedServer } from "../embedded_server.ts";
@@ -87,6 +88,11 @@ high-availability.zookeeper.quorum: ${server.address}`.split("\n");
     a: new FilesHost(stack.use(await MasterdHome.create(files)), ports[0]),
     b: new FilesHost(stack.use(await MasterdHome.create(files)), ports[1]),
     directory,
+    async candidates(): Promise<string[]> {
+      const signal = testTimeout();
+      await using zk = await connect(server.address, { signal });
+      return (await zk.getChildren("/flink/default/leader/latch", { signal })).children;
+    },
     async withoutZooKeeper(act: () => Promise<unknown>): Promise<void> {
       await server.stop();
       await act();
