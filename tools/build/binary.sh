@@ -2,6 +2,7 @@
 # Builds dist/masterd, a single file with the program, its dependencies and Deno's runtime. `binary.sh aarch64` and
 # `binary.sh x86_64` cross-compile for another architecture, to dist/masterd-aarch64 or dist/masterd-x86_64.
 # A native binary is tested with a failover. TEST_BINARY=PATH builds one for other tests instead.
+# SKIP_TYPES=1 is for callers that check the types themselves.
 set -euo pipefail
 
 tools="$(readlink -f -- "$(dirname -- "${BASH_SOURCE[0]}")/..")"
@@ -111,7 +112,7 @@ main() {
   choose_base "${machine}"
   mkdir -p "${output%/*}"
   rm -rf "${output}" "${bundle}"
-  [[ -n "${TEST_BINARY:-}" ]] || "${deno}" check --frozen main.ts
+  [[ -n "${TEST_BINARY:-}${SKIP_TYPES:-}" ]] || "${deno}" check --frozen main.ts
   "${tools}/build/bundle.sh" "${bundle}" "${compiler}" "${base}"
   extract_files
   append_files

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Builds and tests what users install: `builds.sh PART`. --list names the parts for `make release-check`; .ci/run has `native`.
+# Builds and tests what users install: `builds.sh PART`. --list names the parts for `make release-check`; .ci/run has `apache`.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
@@ -11,10 +11,7 @@ example_with_tarball() { # embedded|apache
 
 case "${1:-}" in
   --list) printf '%s\n' binary tarball reproducible newest ;;
-  native)
-    tools/build/packages.sh dist "${HOSTTYPE}"
-    example_with_tarball apache
-    ;;
+  apache) example_with_tarball apache ;;
   binary)
     make build
     tests/example/run.sh embedded
@@ -26,5 +23,5 @@ case "${1:-}" in
     tests/example/same_bytes.sh
     ;;
   newest) make newest ;;
-  *) echo "Usage: tools/test/builds.sh native|binary|tarball|reproducible|newest|--list" >&2 && exit 64 ;;
+  *) echo "Usage: tools/test/builds.sh apache|binary|tarball|reproducible|newest|--list" >&2 && exit 64 ;;
 esac

@@ -60,7 +60,7 @@ Deno.test(".ci/run runs the named stages in its own order, and ends with their t
   assert.equal(outcome, "0 --lint build tutorial13");
   assert.match(
     text,
-    /\nlint +ok +\d+ s\nbinary .*\nimage .*\ntutorial .*\ntotal .*\n\n4 passed, 0 failed\n$/,
+    /\nlint +ok +\d+ s\nbinary .*\nimages .*\ntutorial .*\ntotal .*\n\n4 passed, 0 failed\n$/,
   );
   assert.equal((await project.run(".ci/run lint typo")).outcome, "64");
   assert.match(
