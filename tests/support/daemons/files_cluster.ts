@@ -88,7 +88,7 @@ high-availability.zookeeper.quorum: ${server.address}`.split("\n");
     a: new FilesHost(stack.use(await MasterdHome.create(files)), ports[0]),
     b: new FilesHost(stack.use(await MasterdHome.create(files)), ports[1]),
     directory,
-    async candidates(): Promise<string[]> {
+    async candidates(): Promise<readonly string[]> {
       const signal = testTimeout();
       await using zk = await connect(server.address, { signal });
       return (await zk.getChildren("/flink/default/leader/latch", { signal })).children;
