@@ -12,6 +12,7 @@ import type { HostCheckStatus } from "../supervisor/health/host_check.ts";
 import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 import type { DrbdStatus } from "../supervisor/drbd/status.ts";
+import type { AwaitedClaim, FencingStatus } from "../supervisor/fencing/status.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
@@ -120,6 +121,8 @@ export interface NodeStatus extends UnsavedChanges, UnitReport {
   moves?: { count: number; reason?: string; nextInMs?: number };
   /** Absent without masterd.jobmanager.drbd, and while this master starts. */
   drbd?: DrbdStatus;
+  awaitedClaim?: AwaitedClaim;
+  fencing?: FencingStatus;
   /** Absent without masterd.jobmanager.check. */
   hostCheck?: HostCheckStatus;
 }

@@ -1,6 +1,7 @@
 import { resolveTokens } from "./sections/access.ts";
 import { resolveCommands } from "./sections/commands.ts";
 import { resolveEnv } from "./sections/env.ts";
+import { resolveFencing } from "./sections/fencing.ts";
 import { resolveHighAvailability } from "./sections/high_availability.ts";
 import { resolveHostCheck } from "./sections/host_check.ts";
 import { resolveHttp } from "./sections/http.ts";
@@ -59,10 +60,12 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   const hostCheck = resolveHostCheck(resolver, { ...sections.service, ...sections.jobmanager });
   const afterStopMs = commands.jobmanager?.afterStop?.timeoutMs;
   const watchdog = resolveWatchdog(resolver, { isZooKeeper, afterStopMs });
+  const fencing = resolveFencing(resolver, { isZooKeeper });
   return {
     ...sections,
     ...(hostCheck && { hostCheck }),
     ...(watchdog && { watchdog }),
+    ...(fencing && { fencing }),
     state: { ...sections.state, ...(files && { files }) },
   };
 }

@@ -2,6 +2,7 @@ import type { Key } from "./key.ts";
 import { KEYS as ACCESS_KEYS } from "./sections/access.ts";
 import { KEYS as COMMANDS_KEYS } from "./sections/commands.ts";
 import { KEYS as ENV_KEYS } from "./sections/env.ts";
+import { KEYS as FENCING_KEYS } from "./sections/fencing.ts";
 import { KEYS as HIGH_AVAILABILITY_KEYS } from "./sections/high_availability.ts";
 import { KEYS as HOST_CHECK_KEYS } from "./sections/host_check.ts";
 import { KEYS as HTTP_KEYS } from "./sections/http.ts";
@@ -32,6 +33,7 @@ export const KEYS = {
   ...LEADER_KEYS,
   ...HOST_CHECK_KEYS,
   ...WATCHDOG_KEYS,
+  ...FENCING_KEYS,
   ...WORKER_KEYS,
   ...COMMANDS_KEYS,
   ...OPERATIONS_KEYS,

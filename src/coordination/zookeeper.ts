@@ -11,7 +11,7 @@ import { sleep } from "../base/async/delay.ts";
 import { LatestValue } from "../base/async/latest_value.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { campaign } from "../election/campaign.ts";
-import { evictWhenSilent, masterEviction } from "../election/eviction.ts";
+import { evictWhenSilent, type HeartbeatListener, masterEviction } from "../election/eviction.ts";
 import { attestWhenNeeded } from "../election/failsafe/attestation.ts";
 import { FailsafeLeadership } from "../election/failsafe/failsafe_leadership.ts";
 import { ForcedTakeover } from "../election/failsafe/forced_takeover.ts";
@@ -221,8 +221,8 @@ class ZooKeeperServices implements HighAvailabilityServices {
     const member = this.#member;
     const layout = electionLayout(this.#configuration.namespace);
     const logger = this.#logger.named("election");
-    const onHeartbeat = (path: string, version: number): void =>
-      this.zookeeper.heartbeatListeners!.forEach((listener) => listener(path, version));
+    const onHeartbeat: HeartbeatListener = (...heartbeat) =>
+      this.zookeeper.heartbeatListeners!.forEach((listener) => listener(...heartbeat));
     while (member !== undefined && !signal.aborted) {
       // It rejects only when the signal aborts, which ends the loop.
       const zk = await this.#connected(signal).catch(() => undefined);

@@ -56,7 +56,7 @@ export interface LeaseHolder {
 }
 
 /** Gets each version of a heartbeat node as soon as it is read. Must not throw. */
-export type HeartbeatListener = (path: string, version: number) => void;
+export type HeartbeatListener = (path: string, version: number, holder: string) => void;
 
 export interface EvictionOptions {
   /** Undefined if there is nobody to evict. Is called again when a watch of it fires. */
@@ -134,7 +134,9 @@ class Evictor {
     const { leaseMsOf, notBefore } = this.#options;
     const { latchPath, heartbeatPath } = holder;
     const node = await orGone(this.#zk.getData(heartbeatPath, watching));
-    if (node !== undefined) this.#options.onHeartbeat?.(heartbeatPath, node.stat.version);
+    if (node !== undefined) {
+      this.#options.onHeartbeat?.(heartbeatPath, node.stat.version, holder.name);
+    }
     const leaseMs = node && leaseMsOf(node.data, holder);
     if (node === undefined || leaseMs === undefined) return undefined;
     const { mzxid, version } = node.stat;

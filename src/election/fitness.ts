@@ -46,6 +46,7 @@ export const DEFECT_CODES = [
   "cool-down",
   "spelling",
   "replica",
+  "fencing",
 ] as const;
 export type DefectCode = typeof DEFECT_CODES[number];
 

@@ -23,6 +23,8 @@ import { ownProgram } from "../os/own_program.ts";
 import { VirtualIps } from "../supervisor/virtual_ip/virtual_ips.ts";
 import { longestStopGrace, reserveMs } from "../supervisor/lease_reserve.ts";
 import type { Watchdog } from "../supervisor/watchdog/watchdog.ts";
+import type { FenceEvent } from "../supervisor/fencing/status.ts";
+import type { Claims } from "./claims/claims.ts";
 import { diskPeers } from "./disk_peers.ts";
 import { openWatchdog } from "./open_watchdog.ts";
 import { electionLayout } from "../election/layout.ts";
@@ -38,6 +40,8 @@ export interface Components {
   services: HighAvailabilityServices;
   /** Runs while this master leads; undefined if none is configured. */
   command: LeaderCommand | undefined;
+  /** Settled before this master takes anything; undefined if ZooKeeper is not used. */
+  claims: Claims | undefined;
   /** Promoted before that command; undefined without DRBD. */
   replica: Replica | undefined;
   /** Tests the files of that command; undefined without one. */
@@ -70,6 +74,7 @@ interface ComponentParts {
   web: WebClient;
   metrics: MasterMetrics;
   watch: ClusterWatch;
+  onFenceEvent: (event: FenceEvent) => void;
   stack: AsyncDisposableStack;
   signal: AbortSignal;
 }
@@ -132,6 +137,7 @@ export async function openComponents(
     onWorkload: recorder?.workloadChanged,
     onSessions: recorder?.commandSessionsChanged,
     onRestart: () => metrics.commandRestarts(),
+    onUntracked: (reason): void => claims?.own.noteDoubt(reason),
     reachability: configuration.service.virtualIps && {
       isUnreachable: (): boolean => virtualIps!.missing.length === ips!.length,
       // A module shows no standbys, and a leader without an address always gives up there.
@@ -146,6 +152,18 @@ export async function openComponents(
   // The operator has removed the hook together with the command.
   if (command === undefined && recorder?.unfinished) await recorder.workloadChanged(undefined);
   stack.use(command);
+  const claims: Claims | undefined = member && recorder && stack.use(
+    (await import("./claims/open.ts")).openClaims(options, {
+      member,
+      services,
+      recorder,
+      command,
+      replica,
+      web: parts.web,
+      defects: () => master.fitness.defects,
+      onEvent: parts.onFenceEvent,
+    }),
+  );
   const validation = command && new Validation({
     script: () => command.settings.validate,
     confinement,
@@ -194,12 +212,14 @@ export async function openComponents(
     source: zookeeper,
     address: master.address,
     command,
+    claims,
     validation,
     state,
   });
   return {
     services,
     command,
+    claims,
     replica,
     validation,
     virtualIps,

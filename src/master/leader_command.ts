@@ -7,6 +7,7 @@ import { LatestValue } from "../base/async/latest_value.ts";
 import { runTasks } from "../base/async/run_together.ts";
 import { describeError } from "../base/log/logger.ts";
 import type { JobmanagerCommand } from "../config/sections/leader_command.ts";
+import type { Unreleased } from "../election/claims.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import { DEFECT_RETRY_MS, type Move } from "../election/switchover/planned_move.ts";
 import { RotatingLog } from "../os/log/rotating_log.ts";
@@ -20,9 +21,12 @@ import {
   expectsRestart,
   holdsNothing,
   isCleanupFailing,
+  leftoversOf,
+  mustLeave,
   needsCleanup,
   type Unfinished,
   unreleasedOf,
+  whyHolding,
 } from "../supervisor/holdings.ts";
 import type { Program } from "../supervisor/program.ts";
 import { ProgramSwitch } from "../supervisor/program_switch.ts";
@@ -54,6 +58,8 @@ export interface LeaderCommandOptions extends CommandSessionsOptions {
   onWorkload?: (workload: Workload | undefined, kept?: Workload) => void | Promise<void>;
   /** Called when the command exited by itself and will be restarted; must not throw. */
   onRestart?: () => void;
+  /** Called when processes of the command may have escaped its cleanup; must not throw. */
+  onUntracked?: (reason: string) => void;
   /** What the previous daemon has left. */
   unfinished?: Unfinished;
   /** See unreachable_stop.ts. Absent without virtual IP addresses. */
@@ -156,6 +162,25 @@ export class LeaderCommand implements AsyncDisposable {
     return holdsNothing(this.#supervisor.holdings) && !this.program.report.heldDisks;
   }
 
+  /** What the next leader would have to wait for. */
+  get remains(): Unreleased | undefined {
+    const disks = [...this.program.report.heldDisks ?? []];
+    const reason = whyHolding(this.#supervisor.holdings) ??
+      (disks[0] && `the kernel still has the file system of ${disks[0].unit}`);
+    return reason === undefined ? undefined : { reason, disks };
+  }
+
+  /** Whether a cleanup has failed, or must succeed before the lease ends. */
+  get isCleanupOverdue(): boolean {
+    const { holdings } = this.#supervisor;
+    return leftoversOf(holdings).length > 0 || mustLeave(holdings);
+  }
+
+  /** Whether force could free a disk that this host has. */
+  get canFreeDisk(): boolean {
+    return !this.settings.afterStop?.sparesDiskUsers && this.program.report.heldDisks !== undefined;
+  }
+
   get settings(): JobmanagerCommand {
     return this.#options.command;
   }
@@ -208,11 +233,14 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** Like `stopForMove()`, for a leader that wants to give up. Until `proceed` is called, it must keep asking. */
-  stopToGiveUp(proceed: Move["proceed"], onStop?: () => void): boolean {
+  stopToGiveUp(
+    proceed: Move["proceed"],
+    { onStop, successor }: Pick<Move, "successor"> & { onStop?: () => void } = {},
+  ): boolean {
     if (!needsCleanup(this.#supervisor.holdings)) return false;
     if (!this.#plannedStop!.isBusy) {
       onStop?.();
-      this.stopForMove({ isForDefect: true, retryMs: DEFECT_RETRY_MS, proceed });
+      this.stopForMove({ isForDefect: true, retryMs: DEFECT_RETRY_MS, proceed, successor });
     }
     return true;
   }

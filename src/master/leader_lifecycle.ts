@@ -8,6 +8,7 @@ import type { LeaderAddress, Leadership, LeadershipEnd } from "../election/leade
 import type { ProgramFollower } from "../election/program/follower.ts";
 import type { HighAvailabilityServices } from "../coordination/services.ts";
 import { asError, describeError, type Logger } from "../base/log/logger.ts";
+import type { Claims } from "./claims/claims.ts";
 import type { LeaderCommand } from "./leader_command.ts";
 import type { MasterObserver } from "./master_observer.ts";
 import type { MasterRole, Term } from "./role.ts";
@@ -35,6 +36,8 @@ export interface Candidate {
   command?:
     & Pick<LeaderCommand, "standBy" | "prepare" | "start">
     & Partial<Pick<LeaderCommand, "stopForMove" | "release">>;
+  /** Absent without ZooKeeper. */
+  claims?: Pick<Claims, "take">;
   /** Absent without DRBD. */
   replica?: Pick<Replica, "lead">;
   /** Absent without ZooKeeper. */
@@ -221,6 +224,11 @@ async function provideService(
   const recovery = await state?.recover({ address, signal });
   if (recovery?.kind === "refused") return term.giveUp(recovery.defect);
   if (recovery?.kind === "interrupted") return;
+
+  const pause = (ms: number, signal: AbortSignal) => candidate.moves.pause(ms, signal);
+  await using claim = candidate.claims &&
+    await candidate.claims.take(leadership, { pause, signal });
+  if (claim && signal.aborted) return;
 
   // Until the cleanup has ended, because an unmount writes.
   using _ = candidate.replica?.lead(leadership);

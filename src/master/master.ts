@@ -148,6 +148,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
       switchovers,
       program: switchovers && { configuration: () => applied.value.configuration, logger, signal },
       member: () => member,
+      holding: () => running?.components.claims?.own.holding,
       takeover: { configuration, master, audit: watch.audit, signal },
       access,
     }),
@@ -166,6 +167,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     web: webClient,
     metrics,
     watch,
+    onFenceEvent: (event) => observer.fenced?.(event),
     stack,
     signal,
   });

@@ -5,6 +5,7 @@ import type { LeaderInformation, Leadership, LeadershipEnd } from "../election/l
 import type { ConnectionState, SessionSource } from "../coordination/services.ts";
 import type { Logger } from "../base/log/logger.ts";
 import type { CommandState } from "../supervisor/command_state.ts";
+import type { FenceEvent } from "../supervisor/fencing/status.ts";
 import type { WorkerChange } from "./worker_registry.ts";
 import type { ServiceEvidence } from "../supervisor/health/service_evidence.ts";
 
@@ -18,6 +19,8 @@ export interface MasterObserver {
   stopsForMove?(): void;
   /** The command has stopped; leadership is released next, unless it was lost. */
   leadershipEnded?(leadership: Leadership, end: LeadershipEnd): void;
+  /** This master has used a fence device, or starts without the answer of a former leader. */
+  fenced?(event: FenceEvent): void;
   /** The role may have changed. */
   roleChanged?(): void;
   workerChanged?(change: WorkerChange): void;
@@ -88,6 +91,7 @@ export function observeTogether(
     stopsForMove: () => notify((observer) => observer.stopsForMove?.()),
     leadershipEnded: (leadership, end) =>
       notify((observer) => observer.leadershipEnded?.(leadership, end)),
+    fenced: (event) => notify((observer) => observer.fenced?.(event)),
     roleChanged: () => notify((observer) => observer.roleChanged?.()),
     workerChanged: (change) => notify((observer) => observer.workerChanged?.(change)),
     follow: (values, signal) =>

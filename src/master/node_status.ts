@@ -30,6 +30,8 @@ export interface NodeFacts extends LeaderAddress {
   program?: string;
   unitReport?: UnitReport;
   drbd?: NodeStatus["drbd"];
+  awaitedClaim?: NodeStatus["awaitedClaim"];
+  fencing?: NodeStatus["fencing"];
   checkPort?: NodeStatus["checkPort"];
   virtualIps?: readonly string[];
   /** The resident memory of the command, in bytes. */
@@ -96,6 +98,8 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.program && { program: basename(facts.program) }),
     ...facts.unitReport,
     ...(facts.drbd && { drbd: facts.drbd }),
+    ...(facts.awaitedClaim && { awaitedClaim: facts.awaitedClaim }),
+    ...(facts.fencing && { fencing: facts.fencing }),
     ...(facts.checkPort && { checkPort: facts.checkPort }),
     ...(facts.virtualIps && { virtualIps: facts.virtualIps }),
     state: facts.state,

@@ -18,6 +18,7 @@ export async function openLeaderCommand(
       | "onWorkload"
       | "onSessions"
       | "onRestart"
+      | "onUntracked"
       | "unfinished"
       | "reachability"
       | "peers"

@@ -68,13 +68,19 @@ export class PlannedStop {
     let problem = this.#supervisor.protection?.unfinished;
     if (problem !== undefined) move.hold?.({ problem, isCancelled: false });
     do {
-      const next = await this.#supervisor.cleanUp({ needsProof: true });
+      const next = await this.#supervisor.cleanUp({
+        needsProof: true,
+        isForced: move.successor !== undefined,
+      });
       if (next === undefined) return move.expired?.aborted ? problem : undefined;
       if (!cancelsMove(this.#supervisor.holdings, move)) return undefined;
       problem = next;
       move.hold?.({ problem, isCancelled: false });
       await sleep(RETRY_MS, ended.signal);
     } while (!ended.signal.aborted);
-    return problem;
+    if (!await move.successor?.canFence(signal)) return problem;
+    this.#logger.error("giving up without a cleanup: the next leader will fence this host", {
+      problem,
+    });
   }
 }

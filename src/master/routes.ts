@@ -18,6 +18,8 @@ import { tokenOf } from "../api/access/token_header.ts";
 import { type WorkerCalls, workerRoutes } from "../api/worker_calls.ts";
 import { StateError } from "../state/errors.ts";
 import type { AccessControl } from "./access/access_control.ts";
+import type { Holding } from "../supervisor/fencing/rule.ts";
+import { HOLDING_PATH, holdingRoutes } from "./claims/holder_calls.ts";
 import { FAILSAFE_PATH, failsafeRoutes } from "./failsafe_calls.ts";
 import { type ProgramCalls, programRoutes } from "./program/routes.ts";
 import { type TakeoverCalls, takeoverRoutes } from "./takeover_calls.ts";
@@ -42,12 +44,13 @@ export interface WebCalls {
   program?: ProgramCalls;
   /** Undefined if ZooKeeper is not used. */
   member?: () => FailsafeMember | undefined;
+  holding?: () => Holding | undefined;
   takeover?: TakeoverCalls;
   access: AccessControl;
 }
 
 /** A late answer on these paths of the web UI port would interrupt the service. */
-export const URGENT_PATHS: readonly string[] = [FAILSAFE_PATH, ...HEALTH_PATHS];
+export const URGENT_PATHS: readonly string[] = [FAILSAFE_PATH, HOLDING_PATH, ...HEALTH_PATHS];
 
 /** Answers the requests to the web UI port. */
 export function webAnswer(calls: WebCalls): Answer {
@@ -77,6 +80,7 @@ export function webRoutes(calls: WebCalls): Route[] {
     ),
     ...programRoutes(program, (request) => access.actorOf(request)),
     ...failsafeRoutes(calls.member),
+    ...holdingRoutes(calls),
     ...takeoverRoutes(calls.takeover),
     ...flinkRoutes(),
   ];

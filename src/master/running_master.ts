@@ -43,7 +43,7 @@ export class RunningMaster implements Running {
     this.components = components;
     this.#reporters = reporters;
     const { options, role, fitness, hostCheck } = master;
-    const { command, state, virtualIps } = components;
+    const { command, claims, state, virtualIps } = components;
     options.prolongShutdown?.(() => command?.program.report?.unitStep?.kind === "stopping");
     this.#portWatch = new PortWatch({
       command: () => command?.settings,
@@ -62,6 +62,7 @@ export class RunningMaster implements Running {
         ? undefined
         : () => isCommandReady(command?.state.value),
       command,
+      claims,
       onStopForMove: () => reporters.observer.stopsForMove?.(),
       saveFiles: (signal) => state?.saveFiles(signal),
       retest: (signal) => Promise.all([hostCheck.retest(signal), virtualIps?.retest()]),
@@ -93,6 +94,7 @@ export class RunningMaster implements Running {
       stateCheck: state && ((signal) => state.watch(signal)),
       addressCheck: virtualIps && ((signal) => virtualIps.watch(signal)),
       watchdogCheck: watchdog && ((signal) => watchdog.watch(signal)),
+      claims: components.claims && ((signal) => components.claims!.run(signal)),
       programRequests: program && ((signal) => program.run(signal)),
       validation: validation && ((signal) => validation.watch(signal)),
       requiredFiles: (signal) => this.#watchProgram(signal),
@@ -110,11 +112,14 @@ export class RunningMaster implements Running {
   }
 
   get facts(): Running["facts"] {
-    const { services, command, replica, state, virtualIps, validation } = this.components;
+    const { services, command, claims, replica, state, virtualIps, validation } = this.components;
+    const awaitedDisks = claims?.awaitedDisks;
     return {
       connection: services.connection.value,
       command: command?.status,
-      unitReport: command?.program.report,
+      unitReport: { ...command?.program.report, ...awaitedDisks && { awaitedDisks } },
+      awaitedClaim: claims?.awaited,
+      fencing: claims?.status,
       drbd: replica?.status,
       checkPort: this.#portWatch.report,
       commandMemory: command?.program.isProcess
@@ -139,6 +144,7 @@ export class RunningMaster implements Running {
       hasUnits: command?.settings.units !== undefined,
       address: virtualIps?.defect,
       replica: replica?.defect,
+      fencing: this.components.claims?.defect,
       watchdog: watchdog?.problem,
       // Without a command, an address or a watchdog, a takeover needs no disk.
       runDirectory: (command ?? virtualIps ?? watchdog) && this.#master.hostWatch.defect,

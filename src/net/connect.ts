@@ -1,6 +1,6 @@
 import { abortable, isTimeoutError } from "../base/async/abortable.ts";
 import { AnySignal } from "../base/async/any_signal.ts";
-import { delay } from "../base/async/delay.ts";
+import { delay, sleep } from "../base/async/delay.ts";
 import { resolve } from "./name_lookup.ts";
 import { systemErrorCode } from "../os/error_code.ts";
 
@@ -91,4 +91,37 @@ const WITHOUT_REPLY = ["EHOSTUNREACH", "EHOSTDOWN", "ENETUNREACH", "ETIMEDOUT"];
 /** Whether a request has failed without any reply of the host. A refusal is a reply. */
 export function isSilence(error: unknown): boolean {
   return isTimeoutError(error) || WITHOUT_REPLY.includes(systemErrorCode(error));
+}
+
+const KNOCKS = 4;
+
+/** Whether a host neither accepts nor refuses a connection for this time. Rejects only with the signal's reason. */
+export async function staysSilent(
+  { host: hostname, port }: { host: string; port: number },
+  { ms, signal }: { ms: number; signal: AbortSignal },
+): Promise<boolean> {
+  const ended = new AbortController();
+  using either = new AnySignal([signal, ended.signal]);
+  const knock = async (): Promise<void> => {
+    const addresses = await abortable(resolve(hostname), either.signal).catch(() => []);
+    await Promise.all(addresses.map(async (hostname) => {
+      try {
+        (await connectTcp({ hostname, port, signal: either.signal })).close();
+      } catch (error) {
+        if (!["ECONNREFUSED", "ECONNRESET"].includes(systemErrorCode(error))) return;
+      }
+      ended.abort();
+    }));
+  };
+  // Several, because a packet can be lost, and after a stall of this process, a timeout is noticed before a connection.
+  const knocks: Promise<void>[] = [];
+  while (knocks.length < KNOCKS && !either.signal.aborted) {
+    knocks.push(knock());
+    await sleep(ms / KNOCKS, either.signal);
+  }
+  const isSilent = !ended.signal.aborted;
+  ended.abort();
+  await Promise.all(knocks);
+  signal.throwIfAborted();
+  return isSilent;
 }

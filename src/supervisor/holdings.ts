@@ -170,6 +170,14 @@ function canHold(state: Holdings): boolean {
     );
 }
 
+export const UNFINISHED = "the cleanup has not finished";
+
+/** Why this host cannot say that it has let go. */
+export function whyHolding(state: Holdings): string | undefined {
+  if (state.run.kind === "active") return UNFINISHED;
+  return canHold(state) ? leftoversOf(state)[0]?.reason : undefined;
+}
+
 /** Whether the leftovers cancel a move. One for a defect ends an outage, and so accepts more. */
 export function cancelsMove(state: Holdings, { isForDefect }: { isForDefect: boolean }): boolean {
   if (isForDefect) return isCleanupFailing(state) && canHold(state);

@@ -49,6 +49,8 @@ export interface SupervisorOptions {
   unfinished?: Unfinished;
   /** Whether the service answers although its command has ended; see `keepResources()`. */
   isStillServing?: (signal: AbortSignal) => Promise<boolean>;
+  /** Called when a workload is forgotten, although some of its processes may have escaped the search. */
+  onUntracked?: (reason: string) => void;
   /** The processes of this host by default. */
   system?: GuardSystem;
 }
@@ -109,16 +111,17 @@ export class Supervisor implements AsyncDisposable {
   /**
    * If the last command may still be active, kills it and runs its hook again; returns the reason if that fails.
    * Waiting does not make untracked processes known, so they count only with `needsProof`, which
-   * precedes the release of a leadership.
+   * precedes the release of a leadership. `isForced` frees a disk by force although this leader could stay.
    */
-  async cleanUp({ needsProof = false } = {}): Promise<string | undefined> {
+  async cleanUp({ needsProof = false, isForced = false } = {}): Promise<string | undefined> {
     invariant(
       !needsProof || !this.#running?.command.isActive,
       "leadership is released only after its command was stopped",
     );
     return await this.#cleanups.run(
       "",
-      async () => await this.#cleanUpLast({ needsProof }) ?? await this.#cleanUpKept(),
+      async () =>
+        await this.#cleanUpLast({ needsProof, isForced }) ?? await this.#cleanUpKept({ isForced }),
     );
   }
 
@@ -150,37 +153,38 @@ export class Supervisor implements AsyncDisposable {
     });
   }
 
-  async #cleanUpLast({ needsProof = false } = {}): Promise<string | undefined> {
+  async #cleanUpLast({ needsProof = false, isForced = false } = {}): Promise<string | undefined> {
     await this.untilSettled();
     const { run } = this.#holdings;
     if (run.kind !== "unfinished") return undefined;
-    const reason = await this.#repeatCleanup(run.leftover, { needsProof });
+    const reason = await this.#repeatCleanup(run.leftover, { needsProof, isForced });
     if (reason === undefined) void this.#onWorkload(undefined);
     return reason;
   }
 
-  async #cleanUpKept(): Promise<string | undefined> {
+  async #cleanUpKept({ isForced }: { isForced: boolean }): Promise<string | undefined> {
     const { run, kept } = this.#holdings;
     if (kept === undefined || run.kind === "active") return undefined;
-    const reason = await this.#repeatCleanup(kept, { needsProof: true });
+    const reason = await this.#repeatCleanup(kept, { needsProof: true, isForced });
     if (reason === undefined) void this.#onWorkload(this.#recorded);
     return reason;
   }
 
   async #repeatCleanup(
     { workload }: Unfinished,
-    { needsProof }: { needsProof: boolean },
+    { needsProof, isForced }: { needsProof: boolean; isForced: boolean },
   ): Promise<string | undefined> {
     const result = await cleanUpWorkload(workload, {
       kill: () => killWithLimit(workload, this.#system),
       afterStop: this.#system.afterStop,
       unitSystem: this.#system.unitSystem,
-      isForced: mustLeave(this.#holdings),
+      isForced: isForced || mustLeave(this.#holdings),
       logger: this.#options.logger,
     });
     const remains = result.remains?.kind === "untracked" && !needsProof
       ? undefined
       : result.remains;
+    if (result.remains && !remains) this.#options.onUntracked?.(result.remains.reason);
     this.#noteMounts();
     this.note({ kind: "cleaned", workload, remains, isCleanupDue: result.hasHookFailed ?? false });
     return remains?.reason;

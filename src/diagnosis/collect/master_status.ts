@@ -25,6 +25,7 @@ import { ConfigurationReport, WorkerChanges } from "../../api/configuration_repo
 import { DEFECT_CODES } from "../../election/fitness.ts";
 import { UNIT_PROBLEMS, UNIT_STATES, type UnitReport } from "../../supervisor/units/unit_status.ts";
 import { DrbdStatus } from "../../supervisor/drbd/status.ts";
+import { AwaitedClaim, FencingStatus } from "../../supervisor/fencing/status.ts";
 
 type OwnFields = Pick<
   NodeStatus,
@@ -224,6 +225,8 @@ const Status = v.object({
     validItems(v.object({ ...HeldDisk.entries, master: Printable }), MAX_DETAILS),
   ),
   drbd: orAbsent(DrbdStatus),
+  awaitedClaim: orAbsent(AwaitedClaim),
+  fencing: orAbsent(FencingStatus),
   virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
   lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),

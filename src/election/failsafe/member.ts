@@ -1,3 +1,4 @@
+import { isDeepStrictEqual } from "node:util";
 import { invariant } from "../../base/invariant.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -135,6 +136,16 @@ export class FailsafeMember implements Member {
   /** What the last leader has left for its successor. */
   get note(): string | undefined {
     return this.#memory.note?.text ?? this.#recordedNote;
+  }
+
+  /** What master/claims must still know after a restart. */
+  get claimMemory(): Pick<MemberMemory, "seen" | "doubt"> {
+    return this.#memory;
+  }
+
+  rememberClaims(changes: Pick<MemberMemory, "seen" | "doubt">): void {
+    const { seen, doubt } = this.#memory;
+    if (!isDeepStrictEqual({ seen, doubt }, { seen, doubt, ...changes })) this.#storeLater(changes);
   }
 
   /** A request for 0 ms only tests the connection and the keys, or delivers a note. Rejects if that cannot be stored. */

@@ -12,6 +12,10 @@ const MemberMemory = v.object({
   promised: orAbsent(v.pick(PromiseTerms, ["leader", "promiseMs"])),
   /** What the leader of this epoch has left for its successor. */
   note: orAbsent(v.object({ epoch: Counter, text: Note })),
+  /** The paths of the claims that ZooKeeper has last shown. A forced takeover confirms only these. */
+  seen: orAbsent(v.array(v.string())),
+  /** Why this host may hold something that no cleanup finds. */
+  doubt: orAbsent(v.object({ reason: v.string(), bootId: v.optional(v.string()) })),
 });
 
 export interface MemberStore {
@@ -50,11 +54,12 @@ export class MemberFile implements MemberStore {
   }
 
   /** Asynchronous, because a slow disk must not delay promises and heartbeats. */
-  async #replace({ promised, note }: MemberMemory): Promise<void> {
-    if (promised === undefined && note === undefined) {
+  async #replace(memory: MemberMemory): Promise<void> {
+    if (Object.values(memory).every((value) => value === undefined)) {
       return await Deno.remove(this.#path).catch(ignoreMissing);
     }
-    const stored = { promised, note: note && { ...note, epoch: String(note.epoch) } };
+    const { promised, note, seen, doubt } = memory;
+    const stored = { promised, note: note && { ...note, epoch: String(note.epoch) }, seen, doubt };
     const bytes = encodeJson({ format: FORMAT, cluster: this.#cluster, ...stored });
     await replaceInBackground(this.#path, new TextDecoder().decode(bytes), { isDurable: true });
   }

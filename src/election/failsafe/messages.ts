@@ -59,15 +59,7 @@ export class Signer {
   }
 
   request(terms: RequestTerms): SignedRequest {
-    const nonce = crypto.randomUUID();
-    const payload = JSON.stringify({
-      ...terms,
-      epoch: String(terms.epoch),
-      host: this.#host,
-      nonce,
-    });
-    const keys = this.#keys.slice(0, MAX_SIGNATURES);
-    return { payload, signatures: keys.map((key) => this.#sign(key, "request", payload)) };
+    return this.#signRequest("request", { ...terms, epoch: String(terms.epoch) });
   }
 
   /** The terms of an authentic request, and the signature that accepts them, unless it is for another host. */
@@ -85,6 +77,32 @@ export class Signer {
   /** Whether the member has accepted this very request. */
   isPromise(answer: unknown, { payload }: SignedRequest): boolean {
     return this.#keyOf([fields(answer).signature], promiseKind(this.#host), payload) !== undefined;
+  }
+
+  /** Asks the member what it holds. The nonce keeps an old answer from counting. */
+  question(): SignedRequest {
+    return this.#signRequest("question", {});
+  }
+
+  /** Signs this text for an authentic question. Without secrets, another host cannot tell whether it is authentic. */
+  answer(question: unknown, text: string): { signature: string } | "other-host" | undefined {
+    const { payload, signatures } = fields(question);
+    if (typeof payload !== "string" || !Array.isArray(signatures)) return undefined;
+    if (fields(parseJson(payload)).host !== this.#host) return "other-host";
+    const key = this.#keyOf(signatures.slice(0, MAX_SIGNATURES), "question", payload);
+    return key === undefined
+      ? undefined
+      : { signature: this.#sign(key, `answer ${text}`, payload) };
+  }
+
+  isAnswer(answer: unknown, { payload }: SignedRequest, text: string): boolean {
+    return this.#keyOf([fields(answer).signature], `answer ${text}`, payload) !== undefined;
+  }
+
+  #signRequest(kind: string, content: object): SignedRequest {
+    const payload = JSON.stringify({ ...content, host: this.#host, nonce: crypto.randomUUID() });
+    const keys = this.#keys.slice(0, MAX_SIGNATURES);
+    return { payload, signatures: keys.map((key) => this.#sign(key, kind, payload)) };
   }
 
   #keyOf(signatures: readonly unknown[], kind: string, payload: string): string | undefined {

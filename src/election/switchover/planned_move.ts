@@ -12,6 +12,8 @@ export interface Move {
   readonly id?: string;
   /** A defect of the leader causes it. With a watchdog, it is therefore not cancelled. */
   readonly isForDefect: boolean;
+  /** Set if the leader serves nobody, and another master could. It then frees a disk by force. */
+  readonly successor?: { canFence(signal: AbortSignal): Promise<boolean> };
   readonly retryMs: number;
   readonly expired?: AbortSignal;
   proceed(): void | Promise<void>;

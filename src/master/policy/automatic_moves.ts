@@ -21,11 +21,13 @@ import {
   decisiveDefect,
   type Facts,
   PROBATION_MS,
+  servesNobody,
 } from "./who_leads.ts";
 import { untilHeartbeat } from "../../election/registration.ts";
 import type { MasterRole, Term } from "../role.ts";
 import type { OwnFitness } from "./own_fitness.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
+import type { Claims } from "../claims/claims.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 
 export interface AutomaticMovesOptions {
@@ -39,7 +41,10 @@ export interface AutomaticMovesOptions {
   settings: () => { priority: number; failbackDelayMs?: number; coolDownMs?: number };
   /** Absent without a command. */
   isCommandReady?: () => boolean;
-  command?: Pick<LeaderCommand, "unreleased" | "stopToGiveUp">;
+  command?:
+    & Pick<LeaderCommand, "unreleased" | "stopToGiveUp">
+    & Partial<Pick<LeaderCommand, "canFreeDisk" | "switch">>;
+  claims?: Pick<Claims, "status" | "canBeFencedBy">;
   onStopForMove?: () => void;
   /** Saves the files, if any are configured. Returns why that has failed. */
   saveFiles: (signal: AbortSignal) => Promise<string | undefined> | undefined;
@@ -195,6 +200,7 @@ export class AutomaticMoves {
       hasCommand: isCommandReady !== undefined,
       isPublished: role.phase.kind === "leading",
       unreleased: this.#options.command?.unreleased,
+      canForceRelease: this.#canForceRelease,
       isSwitchoverStuck: observed.isSwitchoverStuck,
       failbackDelayMs,
       cluster,
@@ -206,7 +212,7 @@ export class AutomaticMoves {
           await this.#write(observed, decision.record)
             .catch((error) => logger.warn("cannot record the move", { error }));
           observed.giveUp(decision.defect);
-        });
+        }, decision.successor);
       case "end-turn":
         this.#turnEnd = this.#endTurn(observed, decision);
         return await this.#turnEnd.finally(() => this.#turnEnd = undefined);
@@ -239,9 +245,23 @@ export class AutomaticMoves {
   }
 
   /** Only a stop of the command shows whether after-stop works. If it fails, `giveUp` is not called. */
-  async #afterRelease({ ended }: Term, giveUp: () => void | Promise<void>): Promise<void> {
-    const { command, onStopForMove } = this.#options;
-    if (!ended.aborted && !command?.stopToGiveUp(giveUp, onStopForMove)) await giveUp();
+  async #afterRelease(
+    { ended }: Term,
+    giveUp: () => void | Promise<void>,
+    next?: string,
+  ): Promise<void> {
+    const { command, claims, onStopForMove: onStop } = this.#options;
+    const successor = next === undefined ? undefined : {
+      canFence: async (signal: AbortSignal) => await claims?.canBeFencedBy(next, signal) ?? false,
+    };
+    if (!ended.aborted && !command?.stopToGiveUp(giveUp, { onStop, successor })) await giveUp();
+  }
+
+  /** While the program is stopped, an operator may be at work on the disk, and nobody would fence. */
+  get #canForceRelease(): boolean {
+    const { fitness, command, claims } = this.#options;
+    if (!command || command.switch?.isStopped || !servesNobody(fitness.defects)) return false;
+    return Boolean(claims?.status?.hasClaim || command.canFreeDisk);
   }
 
   /** A dead host keeps its place in the queue until its session expires. Returns whether the move is still right. */
@@ -263,10 +283,10 @@ export class AutomaticMoves {
     observed.seenAt = new Map();
     if (fence === undefined) return usesModule ? "hidden" : ALONE;
     const defect = decisiveDefect(fitness.defects);
-    // The standbys do not matter to a barred leader, nor to one without a reason to move or a move to forget.
+    // The standbys matter to a barred leader only for force, and not to one without a reason to move or a move to forget.
     const isIdle = !defect && settings().failbackDelayMs === undefined && record?.moves === 0 &&
       record.tried.length === 0;
-    if (isIdle || defect?.level === "barred") return ALONE;
+    if (isIdle || defect?.level === "barred" && !this.#canForceRelease) return ALONE;
     if (fence.zk.state.kind !== "connected") return "unreachable";
     return await abandonAfter((signal) => this.#read(fence.zk, observed, { seenAt, signal }), {
       act: "Reading the queue",

@@ -17,6 +17,7 @@ export interface Reports {
   hostCheck?: HostCheckStatus;
   address?: Defect;
   replica?: Defect;
+  fencing?: Defect;
   watchdog?: DefectText;
   runDirectory?: DefectText & { workedAt: number };
   requiredFile?: DefectText;
@@ -71,6 +72,7 @@ export function defectsOf(reports: Reports): Defect[] {
   return [
     unfenced,
     reports.replica,
+    reports.fencing,
     spellingDefect(reports),
     electedWithoutDisk,
     ...hindering,

@@ -21,6 +21,7 @@ type Parts = Pick<
   | "fitness"
   | "isCommandReady"
   | "command"
+  | "claims"
   | "onStopForMove"
   | "saveFiles"
   | "retest"

@@ -15,6 +15,8 @@ export interface Facts {
   isPublished: boolean;
   /** Why after-stop has not released the resources of its stopped command. Absent if a watchdog would release them. */
   unreleased?: string;
+  /** Whether force or fencing could release what an orderly cleanup cannot. */
+  canForceRelease?: boolean;
   /** Whether its last switchover ran out of time. One master with a slow link can delay them all. */
   isSwitchoverStuck?: boolean;
   /** Undefined if failback is off. */
@@ -52,8 +54,11 @@ export type Decision =
   | { kind: "wait"; to: string; cause: MoveCause; inMs: number | null }
   /** It serves until the target is ready to take over, and leads again if the target fails. */
   | { kind: "switch-over"; to: string; cause: MoveCause; record: MoveRecord }
-  /** It stops, and the next in the queue takes over. With `ifAlive`, it first waits for a heartbeat of that standby. */
-  | { kind: "give-up"; defect: Defect; record?: MoveRecord; ifAlive?: string }
+  /**
+   * It stops, and the next in the queue takes over. With `ifAlive`, it first waits for a heartbeat of that standby. For
+   * a `successor`, it frees its disks by force, and gives up without a cleanup if that master can fence it.
+   */
+  | { kind: "give-up"; defect: Defect; record?: MoveRecord; ifAlive?: string; successor?: string }
   /** Like `give-up`, but the next master is no better. So the leader stays unless it can save its files. */
   | { kind: "end-turn"; defect: Defect; record: MoveRecord; ifAlive?: string };
 
@@ -79,9 +84,31 @@ export const BARRED_MS = 5000;
 
 /** Decides whether the elected master keeps leadership. */
 export function decide(facts: Facts): Decision {
-  const { cluster, unreleased } = facts;
+  const decision = ifReleased(facts);
+  const successor = successorOf(facts);
+  if (decision.kind === "give-up" && successor !== undefined) return { ...decision, successor };
   // A second mount is worse than an outage.
-  if (unreleased !== undefined) return { kind: "stay", why: unreleased };
+  return facts.unreleased === undefined ? decision : { kind: "stay", why: facts.unreleased };
+}
+
+/** Unlike a failed command, other reasons to be barred leave the service running. */
+export function servesNobody(defects: readonly Defect[]): boolean {
+  return defects.some(({ level, cause, isPending }) =>
+    !isPending && (level === "down" || level === "barred" && cause === "command")
+  );
+}
+
+/** The next in the queue, if the end of an outage justifies force. A mere turn does not. */
+function successorOf({ canForceRelease, defects, cluster }: Facts): string | undefined {
+  if (
+    !canForceRelease || !servesNobody(defects) || typeof cluster !== "object" || cluster.isPaused
+  ) return undefined;
+  const [next] = cluster.standbys;
+  return next?.isMaster && next.rank > RANKS.suspect ? next.participant : undefined;
+}
+
+function ifReleased(facts: Facts): Decision {
+  const { cluster } = facts;
   const defect = decisiveDefect(facts.defects);
   if (defect?.level === "barred") return { kind: "give-up", defect };
   const isDown = defect?.level === "down";

@@ -4,6 +4,7 @@ import { describeError } from "../../base/log/logger.ts";
 import { commandFailure, commandLog, commandOf } from "../../diagnosis/rules/command.ts";
 import type { ProgramReply, ProgramRequest } from "../../election/program/records.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
+import type { Claims } from "../claims/claims.ts";
 import type { LeaderCommand } from "../leader_command.ts";
 import type { Validation } from "./validation.ts";
 import type { StateService } from "../state/state_service.ts";
@@ -15,6 +16,7 @@ type Action = (
 ) => Promise<Result>;
 
 export interface ActionOptions {
+  claims?: Pick<Claims, "awaited" | "awaitedDisks" | "override">;
   state?: Pick<StateService, "verifyLastSave">;
   validation?: Pick<Validation, "test" | "failure">;
   /** The last lines of the command's log. */
@@ -26,6 +28,8 @@ export interface ActionOptions {
 const SETTLE_MS = 1000;
 /** The guard reports an exit without waiting for the disk of the log. */
 const LOG_DELAY_MS = 200;
+/** The time in which a leader asks a silent host again, and reads whether the program is stopped. */
+const CLAIM_REVIEW_MS = 2000;
 const NOTHING: Result = { outcome: "done", message: "" };
 
 const reload: Action = async (command, { isForced, signal }) => {
@@ -119,8 +123,31 @@ export async function actOn(
     const outcome = action === "start" ? "done" : "refused";
     return { outcome, message: "masterd.jobmanager.command is not set", isLeader: false };
   }
+  const waiting = action === "start" && await untilSettled({ ...request, ...options });
+  if (waiting) return { ...waiting, isLeader: true };
   const { isLeading: isLeader } = command;
   return { ...await ACTIONS[action](command, { ...request, ...options }), isLeader };
+}
+
+/** Returns why this elected master cannot start, unless the claim of a former leader is settled soon. */
+async function untilSettled(
+  { claims, isForced, signal }: ProgramRequest & ActionOptions,
+): Promise<Result | undefined> {
+  while (claims?.awaited) {
+    if (isForced) claims.override();
+    await delay(CLAIM_REVIEW_MS, { signal });
+    const { awaited, awaitedDisks: [disk] = [] } = claims;
+    if (disk && !isForced) return waitsForDisk(disk);
+    if (awaited && !disk && (awaited.for !== "agent" || awaited.problem)) {
+      return failed(
+        `nothing starts until ${awaited.master} answers or is fenced; see \`masterd status\``,
+      );
+    }
+  }
+}
+
+function waitsForDisk({ master, unit }: { master: string; unit: string }): Result {
+  return failed(`the units wait until ${master} releases ${unit}; see \`masterd status\``);
 }
 
 /** Protects a program that works. One that is down has nothing to lose, and the action may repair it. */
@@ -165,11 +192,7 @@ async function untilStarted(
       await delay(SETTLE_MS, { signal });
       const [disk] = command.diskHolders?.awaited ?? [];
       if (isForced) command.diskHolders?.override();
-      else if (disk) {
-        result = failed(
-          `the units wait until ${disk.master} releases ${disk.unit}; see \`masterd status\``,
-        );
-      }
+      else if (disk) result = waitsForDisk(disk);
     }
   };
   await runTogether([

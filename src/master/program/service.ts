@@ -8,7 +8,7 @@ import { ProgramFollower } from "../../election/program/follower.ts";
 import type { SessionSource } from "../../coordination/services.ts";
 import { nodeAcl } from "../../coordination/zookeeper_access.ts";
 import type { LeaderCommand } from "../leader_command.ts";
-import { actOn } from "./actions.ts";
+import { type ActionOptions, actOn } from "./actions.ts";
 import { followByEachSession } from "../../election/watch_loop.ts";
 import type { Reloads } from "../../reload/live_configuration.ts";
 import { commandLogFile, readLastLines } from "../../supervisor/command_log.ts";
@@ -21,6 +21,7 @@ export interface ProgramServiceOptions {
   source: SessionSource;
   address: LeaderAddress;
   command: LeaderCommand | undefined;
+  claims?: ActionOptions["claims"];
   validation: Validation | undefined;
   state: StateService | undefined;
   logger: Logger;
@@ -46,7 +47,13 @@ export class ProgramService extends ProgramFollower {
       units: command?.settings.units,
       onWanted: (wanted, fromUnit) => command?.switch.set(wanted, fromUnit),
       act: async (request, signal) => {
-        const reply = await actOn(command, request, { validation, state, readOutput, signal });
+        const reply = await actOn(command, request, {
+          claims: rest.claims,
+          validation,
+          state,
+          readOutput,
+          signal,
+        });
         if (request.action === "reload" && reply.outcome === "done") {
           rest.reloads?.drift?.programReloaded();
         }

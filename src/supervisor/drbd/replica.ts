@@ -130,6 +130,18 @@ export class Replica {
     await this.#update(term, () => this.#wanted(term), either.signal);
   }
 
+  /** Why this replica could not be promoted after its peer was switched off. */
+  async whyNotAlone(leadership: Leadership, signal: AbortSignal): Promise<string | undefined> {
+    const { store, resource: { name: resource } } = this.#options;
+    this.see((await store.read(leadership, signal)).record);
+    const facts = this.#observe();
+    const verdict = this.#rules.mayLeadAlone(facts);
+    if (verdict.kind !== "refused" || this.#hasConsent(facts.state)) {
+      return this.#unsafeSetting?.reason;
+    }
+    return explainRefusal(verdict, { resource, ...facts }).reason;
+  }
+
   /** Lets this replica be promoted although it may be stale. Returns why that is refused. */
   async accept(signal: AbortSignal): Promise<string | undefined> {
     const peer = await this.#askPeer({ isExpected: true, signal });

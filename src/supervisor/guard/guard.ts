@@ -57,6 +57,8 @@ export interface GuardOptions {
   ) => Promise<void>;
   /** Does the same if this guard is killed together with the daemon. */
   release: ReleaseCall;
+  /** Called when a cleanup begins because the lease ends, although the daemon lives. */
+  onDeadline?: (remains: Promise<Remains | undefined>) => void;
   confinement?: Confinement;
 }
 
@@ -420,6 +422,7 @@ class Guard implements AsyncDisposable {
     // The process group has just got SIGKILL. While it exits, a release can connect, and one search is then enough.
     const { signal: closing } = this.#closing;
     await Promise.race([command.status, sleep(GROUP_EXIT_MS, closing)]);
+    if (cause === "deadline" && !this.#release) this.#options.onDeadline?.(this.#finished.promise);
     let { left, remains } = await cleanUp();
     // Before the report, because the next command may use the same port.
     await this.#relay?.[Symbol.asyncDispose]();

@@ -1,8 +1,8 @@
 import { parseConnectString } from "#zookeeper";
-import { abortable } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { sleep } from "../../base/async/delay.ts";
 import { invariant } from "../../base/invariant.ts";
-import type { Logger } from "../../base/log/logger.ts";
+import { describeError, type Logger } from "../../base/log/logger.ts";
 import { keepResolved } from "../../net/name_lookup.ts";
 import { cleanUpWorkload } from "../workload/hooks.ts";
 import type { Unfinished } from "../holdings.ts";
@@ -14,6 +14,7 @@ import { KILL_WAIT_MS, removeOrphanedAddresses } from "../virtual_ip/addresses.t
 import { bootId } from "../../os/boot_id.ts";
 import { isArmed, WatchdogDevice, type WatchdogSystem } from "../watchdog/device.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
+import { deleteClaim, noteCleanup } from "./claim_writer.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
 import { type OpenedFile, SessionFile } from "./session_file.ts";
@@ -35,6 +36,8 @@ export interface ReleaseOptions extends CloserOptions {
   guarded?: { id: string; remains: Promise<Remains | undefined> };
   /** This process is outside the daemon's unit, whose ExecStopPost= will release whatever this one leaves. */
   isOutsideUnit?: boolean;
+  /** Called with the claim of the daemon, unless it is known to be deleted. */
+  onClaimLeft?: (path: string) => void;
 }
 
 /** The outcome of a release. After "released", "already-over" and "no-file", no session of this host exists any more. */
@@ -43,9 +46,10 @@ export type ReleaseOutcome =
   | { kind: "no-file" }
   | { kind: "still-held" }
   | { kind: "left-to-unit"; reason: string }
-  | Remains & { workload: Workload }
-  | { kind: "address-left"; error: Error }
+  | Left
   | { kind: "unusable"; reason: string };
+
+type Left = Remains & { workload: Workload } | { kind: "address-left"; error: Error };
 
 /**
  * Closes the ZooKeeper session of a dead daemon, so that another master can lead immediately. Only the lock of the
@@ -96,7 +100,11 @@ export async function releaseSession(
  */
 export async function takeOverSessionFile(
   path: string,
-  options: ReleaseOptions & { onHookFailed?: (unfinished: Unfinished) => void },
+  options: ReleaseOptions & {
+    onHookFailed?: (unfinished: Unfinished) => void;
+    /** Called if the record is lost although its cleanup has not succeeded. */
+    onDoubt?: (reason: string) => void;
+  },
 ): Promise<SessionFile> {
   const outcome = await releaseSession(path, { lockLimitMs: TAKEOVER_LOCK_MS, ...options });
   // Opening the file after the other process has given up would delete a record that nobody has released.
@@ -123,7 +131,28 @@ export async function takeOverSessionFile(
     }
   }
   if (outcome.kind === "hook-failed") options.onHookFailed?.(outcome);
+  else if (outcome.kind === "unusable") {
+    options.onDoubt?.(`its last session file is unusable: ${outcome.reason}`);
+  } else if (outcome.kind === "untracked" || outcome.kind === "address-left") {
+    options.onDoubt?.(reasonOf(outcome));
+  }
   return await SessionFile.open(path);
+}
+
+/** For a guard that cleans up at the end of the lease, because its daemon may be frozen. Never rejects. */
+export async function noteLateCleanup(
+  path: string,
+  { remains, ...options }: Pick<ReleaseOptions, "logger" | "signal"> & {
+    remains: Promise<Remains | undefined>;
+  },
+): Promise<void> {
+  const failure = remains.then((left) => left?.reason, describeError);
+  const record = await abandonAfter(() => peekRecord(path), {
+    act: "Reading",
+    timeoutMs: RECORD_WAIT_MS,
+  })
+    .catch(() => undefined);
+  if (record) await noteCleanup(record, { ...options, failure });
 }
 
 /**
@@ -232,7 +261,7 @@ async function releaseLocked(
   if (mayBeCopy(record, info)) {
     options.logger.info("closing no session: the session file is a copy, or from another boot");
     // The rest of the cleanup affects only this host, and after-stop is due after a power loss.
-    record = { ...record, sessions: [], watchdog: undefined };
+    record = { ...record, sessions: [], watchdog: undefined, claim: undefined };
   }
   using closer = new SessionCloser(record, options);
   return await cleanUpAndClose(closer, options);
@@ -252,12 +281,42 @@ async function cleanUpAndClose(
   closer: SessionCloser,
   options: ReleaseOptions,
 ): Promise<ReleaseOutcome> {
-  const { logger } = options;
-  const { sessions, quorum, workloads, virtualIps = [] } = closer.record;
+  const { logger, closeLimitMs, signal } = options;
+  const { record, record: { sessions, quorum, claim } } = closer;
   logger.info("releasing session", {
     session: sessions.map(({ id }) => formatSessionId(id)).join(","),
     quorum,
   });
+  const cleanup = cleanUpHost(closer, options);
+  const failure = cleanup.then((left) => left && reasonOf(left), describeError);
+  const noting = noteCleanup(record, { failure, logger, signal });
+  try {
+    const left = await cleanup;
+    if (left !== undefined) return left;
+    if (record.watchdog !== undefined) await disarm(record.watchdog, options);
+    const outcome = await closer.close();
+    if (claim !== undefined && !closer.isClaimGone && outcome.kind !== "unreachable") {
+      await deleteClaim(record, { logger, timeoutMs: closeLimitMs, signal });
+    }
+    return outcome;
+  } finally {
+    await noting;
+    if (claim !== undefined && !closer.isClaimGone) options.onClaimLeft?.(claim);
+  }
+}
+
+function reasonOf(left: Left): string {
+  return left.kind === "address-left"
+    ? `cannot remove the virtual IP address: ${describeError(left.error)}`
+    : left.reason;
+}
+
+async function cleanUpHost(
+  closer: SessionCloser,
+  options: ReleaseOptions,
+): Promise<Left | undefined> {
+  const { logger } = options;
+  const { workloads, virtualIps = [] } = closer.record;
   const cleaned = cleanUpAll(workloads, options);
   // After the kill, so that clients still receive the end of their connections. But the addresses may outlast the
   // lease, so a hook or a surviving process must not keep them.
@@ -272,8 +331,6 @@ async function cleanUpAndClose(
     return left.value;
   }
   if (removed.status === "rejected") return { kind: "address-left", error: removed.reason };
-  if (closer.record.watchdog !== undefined) await disarm(closer.record.watchdog, options);
-  return await closer.close();
 }
 
 /** Nothing of the service is left, so a failure is no reason to delay the failover. */

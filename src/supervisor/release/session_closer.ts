@@ -18,6 +18,8 @@ export interface CloserOptions {
 /** Closes the sessions of a record. A failover waits for this, so it connects in advance, but sends nothing. */
 export class SessionCloser implements Disposable {
   readonly record: SessionRecord;
+  /** Whether the claim of the record is known to be deleted. */
+  isClaimGone = false;
   readonly #dead = Promise.withResolvers<void>();
   readonly #abandoned = new AbortController();
   readonly #ended: AnySignal;
@@ -54,13 +56,21 @@ export class SessionCloser implements Disposable {
   }
 
   async #closeAll(): Promise<CloseOutcome> {
-    const { quorum, access, sessions } = this.record;
-    const { servers } = parseConnectString(quorum);
+    const { quorum, access, sessions, claim } = this.record;
+    const { servers, chroot } = parseConnectString(quorum);
+    // Before the end of the session, so that the next leader has nothing to ask.
+    const deletion = claim === undefined
+      ? undefined
+      : { path: chroot + claim, onGone: () => this.isClaimGone = true };
     const limits = { after: this.#dead.promise, timeoutMs: this.#timeoutMs, signal: this.ended };
     let outcomes: string[];
     try {
       const options = { ...accessOptions(access), ...limits };
-      outcomes = await Promise.all(sessions.map((one) => closeSession(servers, one, options)));
+      outcomes = await Promise.all(
+        sessions.map((one, index) =>
+          closeSession(servers, one, index === 0 ? { ...options, deletion } : options)
+        ),
+      );
     } catch (error) {
       this.ended.throwIfAborted();
       return { kind: "unreachable", error: error as Error };

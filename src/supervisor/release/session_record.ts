@@ -23,6 +23,8 @@ export interface SessionRecord {
   virtualIps?: readonly VirtualIp[];
   /** The device that this daemon may have armed. */
   watchdog?: string;
+  /** The path of the claim that ends with the cleanup of this record. */
+  claim?: string;
   /** Absent if the daemon has no cgroup of its own. */
   place?: DaemonPlace;
   /** Earlier releases do not write it. */
@@ -70,6 +72,7 @@ export function encodeRecord(record: SessionRecord): Uint8Array {
     workloads: workloads.map(encodeCleanup),
     virtualIps,
     watchdog: record.watchdog,
+    claim: record.claim,
     access: record.access,
     place: record.place,
     lock: record.lock,
@@ -96,6 +99,7 @@ export function decodeRecord(bytes: Uint8Array): SessionRecord | undefined {
     workloads: workloadsOf(value.workloads),
     ...(value.virtualIps === undefined ? {} : { virtualIps: virtualIpsOf(value.virtualIps) }),
     ...(isWatchdogPath(value.watchdog) && { watchdog: value.watchdog }),
+    ...(typeof value.claim === "string" && { claim: value.claim }),
     ...(value.access === undefined ? {} : { access: parseAccess(value.access) }),
     ...(v.is(StoredPlace, value.place) && { place: value.place }),
     ...(v.is(LockedFile, value.lock) && { lock: value.lock }),

@@ -13,6 +13,13 @@ import type { Unfinished } from "../holdings.ts";
 import type { Workload } from "../workload/workload.ts";
 import { accessOf, type AccessSettings } from "../../zookeeper/access/settings.ts";
 
+/** What the release of the previous daemon's session has left open. */
+interface Inherited {
+  claim?: string;
+  /** Why something may remain that no further cleanup finds. */
+  doubt?: string;
+}
+
 /**
  * Opens the session file of the master with this web UI port, after it has released the session that a dead
  * master recorded there.
@@ -30,11 +37,19 @@ export async function openSessionRecorder(
   const path = sessionFile ?? join(pidDir, `masterd-${Deno.hostname()}-${webuiPort}.session`);
   let unfinished: Unfinished | undefined;
   const onHookFailed = (found: Unfinished) => unfinished = found;
-  const file = await takeOverSessionFile(path, { logger, signal, onHookFailed });
+  const inherited: Inherited = {};
+  const file = await takeOverSessionFile(path, {
+    logger,
+    signal,
+    onHookFailed,
+    onClaimLeft: (claim) => inherited.claim = claim,
+    onDoubt: (reason) => inherited.doubt = reason,
+  });
   const cgroup = delegatedCgroup();
   const recorder = new SessionRecorder(file, {
     path,
     unfinished,
+    inherited,
     quorum,
     access: accessOf(configuration.zookeeper),
     place: cgroup === undefined ? undefined : { namespaces: ownNamespaces(), cgroup },
@@ -50,6 +65,7 @@ export class SessionRecorder implements AsyncDisposable {
   readonly path: string;
   /** The workload of the previous daemon, if its after-stop hook has failed. */
   readonly unfinished: Unfinished | undefined;
+  readonly inherited: Inherited;
   readonly #file: SessionFile;
   readonly #quorum: string;
   readonly #access: AccessSettings | undefined;
@@ -60,6 +76,7 @@ export class SessionRecorder implements AsyncDisposable {
   #kept: Workload | undefined;
   #virtualIps: readonly VirtualIp[] = [];
   #watchdog: string | undefined;
+  #claim: string | undefined;
   #commandSessions: readonly SessionCredentials[] = [];
 
   constructor(
@@ -70,6 +87,7 @@ export class SessionRecorder implements AsyncDisposable {
       access?: AccessSettings;
       place?: DaemonPlace;
       unfinished?: Unfinished;
+      inherited?: Inherited;
       logger: Logger;
     },
   ) {
@@ -77,6 +95,8 @@ export class SessionRecorder implements AsyncDisposable {
     this.path = options.path;
     this.unfinished = options.unfinished;
     this.#workload = options.unfinished?.workload;
+    this.inherited = options.inherited ?? {};
+    this.#claim = this.inherited.claim;
     this.#quorum = options.quorum;
     this.#access = options.access;
     this.#place = options.place;
@@ -138,6 +158,13 @@ export class SessionRecorder implements AsyncDisposable {
     });
   };
 
+  /** If this fails, the next write names the claim. Nothing is started without one. */
+  readonly claimChanged = async (path: string | undefined): Promise<void> => {
+    if (path === this.#claim) return;
+    this.#claim = path;
+    await this.#write().catch((error) => this.#report("it does not name the current claim", error));
+  };
+
   /** Deletes the file, unless an after-stop hook is still due. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#workload?.afterStop && !this.#kept) return await this.#file[Symbol.asyncDispose]();
@@ -161,6 +188,7 @@ export class SessionRecorder implements AsyncDisposable {
       workloads: [this.#workload, this.#kept].filter((workload) => workload !== undefined),
       virtualIps: this.#virtualIps,
       watchdog: this.#watchdog,
+      claim: this.#claim,
     });
   }
 }

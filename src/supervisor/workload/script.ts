@@ -30,7 +30,7 @@ export interface ScriptOptions {
   isPartOfCommand?: boolean;
   onSpawn?: (pid: number) => void;
   /** Called if it exits by itself, without a timeout or a signal. */
-  onExit?: () => void;
+  onExit?: (code: number) => void;
   /** Gets the first lines of its output, also from processes that it leaves behind. Must not block. */
   onLine?: (line: string) => void;
   /** Gets the end of its output, which is then left out of the result. */
@@ -110,7 +110,7 @@ async function finish(
       { act: "it", timeoutMs, signal: options.signal },
     );
     if (signal !== null) return `it was killed by ${signal}`;
-    options.onExit?.();
+    options.onExit?.(code);
     return code === 0 ? undefined : `its exit code is ${code}`;
   } catch (error) {
     await kill(child, options);

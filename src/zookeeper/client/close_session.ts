@@ -35,6 +35,8 @@ export interface CloseOptions
   extends Pick<ClientOptions, "authentications" | "login" | "openSocket"> {
   /** The requests are sent only after this; until then, connections are prepared. */
   after?: Promise<unknown>;
+  /** A node to delete before the session ends. `onGone` is not called if that fails, or its outcome is unknown. */
+  deletion?: { path: string; onGone: () => void };
   /** The time for the requests. */
   timeoutMs: number;
   /** Stops all attempts. */
@@ -50,8 +52,15 @@ export interface CloseOptions
 export async function closeSession(
   servers: readonly Server[],
   credentials: SessionCredentials,
-  { after = Promise.resolve(), timeoutMs, signal, login, authentications = [], openSocket }:
-    CloseOptions,
+  {
+    after = Promise.resolve(),
+    timeoutMs,
+    signal,
+    login,
+    authentications = [],
+    openSocket,
+    deletion,
+  }: CloseOptions,
 ): Promise<CloseOutcome> {
   const end = new AbortController();
   const { signal: ended } = end;
@@ -71,6 +80,7 @@ export async function closeSession(
         const all = prepared === undefined ? authentications : [...authentications, prepared];
         const outcome = await attempt(server, credentials, {
           after,
+          deletion,
           progress,
           round,
           openSocket,
@@ -123,7 +133,7 @@ interface Progress {
   wasResumed: boolean;
 }
 
-interface AttemptContext extends Pick<CloseOptions, "openSocket" | "signal"> {
+interface AttemptContext extends Pick<CloseOptions, "openSocket" | "deletion" | "signal"> {
   after: Promise<unknown>;
   progress: Progress;
   /** The number of earlier attempts at this server. */
@@ -151,7 +161,7 @@ function attempt(
   credentials: SessionCredentials,
   context: AttemptContext,
 ): Promise<CloseOutcome> {
-  const { after, progress, round, authentications, openSocket, signal } = context;
+  const { after, progress, round, openSocket, signal } = context;
   const reason = new Error(
     `Server ${formatServer(server)} did not respond within ${ATTEMPT_LIMIT_MS} ms`,
   );
@@ -170,7 +180,7 @@ function attempt(
     limited.addEventListener("abort", end, { once: true });
     try {
       await abortable(after, limited);
-      await new DeadSession(socket, credentials, progress).close(authentications);
+      await new DeadSession(socket, credentials, progress).close(context);
       return "closed";
     } catch (error) {
       if (isZkError(error, "SessionExpired")) return "ended";
@@ -197,10 +207,13 @@ class DeadSession {
   }
 
   /** @throws {ZkError} SessionExpired if the session has ended before */
-  async close(authentications: readonly Authentication[]): Promise<void> {
+  async close({ authentications, deletion }: AttemptContext): Promise<void> {
+    const remove = deletion &&
+      { operation: operations.delete, body: { path: deletion.path, version: -1 } };
     const close = { operation: operations.closeSession, body: undefined };
     // Credentials are not sent in advance: a server replies to them outside the order of requests.
-    const early = authentications.length === 0 ? this.#encode(close) : [];
+    const encode = () => [...remove ? this.#encode(remove) : [], ...this.#encode(close)];
+    const early = authentications.length === 0 ? encode() : [];
     await writeAll(this.#socket, new Uint8Array([...resumeRequest(this.#credentials), ...early]));
     const { timeoutMs, sessionId } = connectResponse.read(await this.#next());
     // ClickHouse Keeper opens another session instead of an expired one.
@@ -210,7 +223,14 @@ class DeadSession {
     this.#progress.wasResumed = true;
     const channel = authenticationChannel(this);
     for (const authentication of authentications) await authentication.authenticate(channel);
-    await (early.length > 0 ? this.#reply(close) : this.call(close));
+    if (early.length === 0) await writeAll(this.#socket, new Uint8Array(encode()));
+    if (remove) {
+      await this.#reply(remove).then(deletion.onGone, (error) => {
+        if (isZkError(error, "NoNode")) deletion.onGone();
+        else if (!isZkError(error, "NoAuth", "NotEmpty")) throw error;
+      });
+    }
+    await this.#reply(close);
   }
 
   async call<Request, Response>(call: Call<Request, Response>): Promise<Response> {

@@ -1,5 +1,9 @@
 import { ownProgram } from "../../../os/own_program.ts";
-import { prepareRelease, releaseSession } from "../../../supervisor/release/release_session.ts";
+import {
+  noteLateCleanup,
+  prepareRelease,
+  releaseSession,
+} from "../../../supervisor/release/release_session.ts";
 import { aborted } from "../../../base/async/abortable.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { runGuard } from "../../../supervisor/guard/guard.ts";
@@ -16,6 +20,7 @@ export async function guardCommand(context: CommandContext): Promise<void> {
   const sessionFile = options.text("session-file");
   const finished = new AbortController();
   const preparing = sessionFile && prepareRelease(sessionFile, finished.signal);
+  let noting: Promise<void> | undefined;
   await runGuard({
     input: readChunks(Deno.stdin),
     output: new LineWriter(Deno.stdout),
@@ -36,8 +41,14 @@ export async function guardCommand(context: CommandContext): Promise<void> {
       await aborted(inputEnded);
       await release();
     },
+    onDeadline: (remains) => {
+      if (sessionFile) {
+        noting = noteLateCleanup(sessionFile, { remains, logger, signal: finished.signal });
+      }
+    },
     release: { program: ownProgram(), sessionFile },
   });
+  await noting;
   finished.abort();
   await preparing;
 }

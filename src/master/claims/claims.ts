@@ -1,0 +1,331 @@
+/**
+ * Lets a term begin: it settles the claims of all earlier terms, and then creates its own with a check of its latch node.
+ * So each term that takes something has a claim which the next leader reads.
+ * @module
+ */
+import {
+  isZkError,
+  orGone,
+  retryOnConnectionLoss,
+  statIfAllowed,
+  TransactionError,
+  type TransactionStep,
+  type ZooKeeper,
+} from "#zookeeper";
+import { abortable, aborted } from "../../base/async/abortable.ts";
+import { repeat } from "../../base/async/delay.ts";
+import { runTasks } from "../../base/async/run_together.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import type { FenceSettings } from "../../config/sections/fencing.ts";
+import type { HighAvailabilityServices } from "../../coordination/services.ts";
+import { isSameName } from "../../diagnosis/text.ts";
+import {
+  claimedHost,
+  confirmClaim,
+  encodeClaim,
+  type Proof,
+  readClaims,
+  type StoredClaim,
+} from "../../election/claims.ts";
+import type { HeartbeatListener } from "../../election/eviction.ts";
+import { type Defect, RANKS, rankWith } from "../../election/fitness.ts";
+import type { Leadership } from "../../election/leadership.ts";
+import { followByEachSession, type Round, watchUntil } from "../../election/watch_loop.ts";
+import type { Replica } from "../../supervisor/drbd/replica.ts";
+import type { AwaitedClaim, FenceEvent, FencingStatus } from "../../supervisor/fencing/status.ts";
+import type { UnitReport } from "../../supervisor/units/unit_status.ts";
+import { OwnClaims, type OwnClaimsOptions } from "./own_claims.ts";
+import { Power, type PowerOptions } from "./power.ts";
+import { Settlement, type SettlementOptions, type Turn } from "./settlement.ts";
+
+export interface ClaimsOptions
+  extends OwnClaimsOptions, PowerOptions, Pick<SettlementOptions, "ask"> {
+  policy: FenceSettings | undefined;
+  services: Pick<HighAvailabilityServices, "zookeeper" | "connection" | "takeover">;
+  /** Absent if no mount is listed. Rejects only with the signal's reason. */
+  hasDisk?: (signal: AbortSignal) => Promise<boolean>;
+  defects: () => readonly Defect[];
+  replica?: Pick<Replica, "whyNotAlone">;
+  /** Undefined if that master does not answer. Never rejects. */
+  askFencing: (participant: string, signal: AbortSignal) => Promise<FencingStatus | undefined>;
+}
+
+type Settled = { settlement: Settlement; proof: Proof };
+
+/** ZooKeeper answers a session in order, so the requests of a failover go first. */
+const SETTLE_MS = 100;
+const REVIEW_INTERVAL_MS = 1000;
+/** The first reads after an outage can show heartbeats from before it. */
+const CATCH_UP_MS = 1000;
+
+const MESSAGES = {
+  "off": ["warn", "fenced a host"],
+  "on": ["info", "switched a fenced host on again"],
+  "off-failed": ["error", "cannot fence a host"],
+  "on-failed": ["error", "cannot switch a fenced host on again"],
+} as const;
+
+export class Claims implements AsyncDisposable {
+  readonly own: OwnClaims;
+  readonly #options: ClaimsOptions;
+  readonly #power: Power;
+  readonly #settlements = new Map<string, Settlement>();
+  /** By master. */
+  readonly #heartbeats = new Map<string, { id: string; at: number }>();
+  /** The claims for which an operator has vouched by a forced takeover, until ZooKeeper has recorded that. */
+  #confirmed = new Set<string>();
+  #known: readonly StoredClaim[] = [];
+  #awaited: Settlement | undefined;
+  #wake = (): void => {};
+
+  constructor(options: ClaimsOptions) {
+    const onEvent = (event: FenceEvent): void => {
+      const { kind, ...details } = event;
+      if (kind !== "settled") options.logger[MESSAGES[kind][0]](MESSAGES[kind][1], details);
+      options.onEvent(event);
+    };
+    this.#options = { ...options, onEvent };
+    this.own = new OwnClaims(options);
+    this.#power = new Power(this.#options);
+  }
+
+  get status(): FencingStatus | undefined {
+    const { policy } = this.#options;
+    const { hasClaim, doubt } = this.own;
+    return policy && { agent: policy.agent, hasClaim, devices: this.#power.devices, doubt };
+  }
+
+  get awaited(): AwaitedClaim | undefined {
+    return this.#awaited?.status;
+  }
+
+  get awaitedDisks(): UnitReport["awaitedDisks"] {
+    if (this.awaited?.for !== "disk") return undefined;
+    const { participant: master, unreleased } = this.#awaited!.stored.claim;
+    return unreleased!.disks.map((disk) => ({ ...disk, master }));
+  }
+
+  get defect(): Defect | undefined {
+    return this.#awaited?.defect;
+  }
+
+  /** Ends a wait for a disk, at the operator's risk. It has no effect with a fence agent. */
+  override(): void {
+    this.#awaited?.override();
+  }
+
+  /** Whether that master would find the claim of this term, and has a device for this host that works. */
+  async canBeFencedBy(participant: string, signal: AbortSignal): Promise<boolean> {
+    const { policy, askFencing, member } = this.#options;
+    if (!policy || !this.own.hasClaim) return false;
+    const { devices = [] } = await askFencing(participant, signal) ?? {};
+    return devices.some(({ host, problem }) => isSameName(host, claimedHost(member)) && !problem);
+  }
+
+  /**
+   * Returns when this term may take something, or when the signal aborts. Dispose of the result after the cleanup, and
+   * before the release of leadership.
+   */
+  async take(
+    leadership: Leadership,
+    { pause, signal }: Pick<Turn, "pause"> & { signal: AbortSignal },
+  ): Promise<AsyncDisposable> {
+    const { policy, hasDisk, member } = this.#options;
+    await using stack = new AsyncDisposableStack();
+    stack.defer(() => this.own.end().then(this.#wake));
+    try {
+      if (!policy && !await hasDisk?.(signal)) await this.own.begin(leadership, "none");
+      else if (leadership.isForced) {
+        // A term that this master has not seen may have begun after the operator's word.
+        this.#confirmed = new Set(member.claimMemory.seen);
+        await abortable(this.own.begin(leadership, "due"), signal);
+      } else {
+        const findObstacle = (signal: AbortSignal) =>
+          retryOnConnectionLoss(() => this.#findObstacle(leadership, signal), { signal });
+        await this.#claim({ leadership, pause, findObstacle }, signal);
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+    return stack.move();
+  }
+
+  /** Runs until the signal aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { policy, hasDisk, services, logger } = this.#options;
+    if (!policy && !hasDisk) return await aborted(signal);
+    const source = services.zookeeper!;
+    source.heartbeatListeners!.add(this.#onHeartbeat);
+    const follow = (zk: ZooKeeper, signal: AbortSignal) =>
+      watchUntil<void>(zk, (round) => this.#update(zk, round), {
+        settleMs: () => SETTLE_MS,
+        signal,
+      });
+    let revision = this.own.revision;
+    const review = (): void => {
+      const before = revision;
+      revision = this.own.revision;
+      if (revision !== before) this.#wake();
+    };
+    await runTasks({
+      claims: (signal) =>
+        followByEachSession(
+          { source, follow, failure: "cannot update the claims", logger },
+          signal,
+        ),
+      cleanup: (signal) => repeat(REVIEW_INTERVAL_MS, review, signal),
+      devices: policy && ((signal) => this.#power.watch(signal)),
+    }, signal);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.own.warnOfRest();
+    await this.#power[Symbol.asyncDispose]();
+  }
+
+  async #claim(turn: Turn, signal: AbortSignal): Promise<void> {
+    const { layout, onEvent, logger } = this.#options;
+    const { leadership } = turn;
+    const all = new Map<Settlement, Proof>();
+    for (let isDone = false; !isDone;) {
+      const claims = await retryOnConnectionLoss(async () => {
+        await this.#recordConfirmations(leadership.fence!.zk, signal);
+        // The write that has confirmed this leadership came first, so the server shows the claims of all earlier ones.
+        return await readClaims(leadership.fence!.zk, layout.claims, { signal });
+      }, { signal });
+      // An attempt whose reply was lost has succeeded.
+      if (claims.some(({ path }) => path === this.own.pathOf(leadership))) break;
+      this.own.reviewDoubt(claims);
+      const settled: Settled[] = [];
+      for (const stored of claims) {
+        const settlement = this.#settlementOf(stored);
+        // A claim that was passed over is judged again, because it may have got a note meanwhile.
+        const known = all.get(settlement) === "none" ? undefined : all.get(settlement);
+        const proof = known ?? await this.#settle(settlement, turn, signal);
+        if (proof === undefined) continue;
+        all.set(settlement, proof);
+        settled.push({ settlement, proof });
+      }
+      await abortable(this.own.begin(leadership, "creating"), signal);
+      isDone = await this.#replace(settled, leadership, signal);
+    }
+    this.own.written();
+    for (const [{ stored: { claim } }, proof] of all) {
+      logger.info("claim settled", { master: claim.participant, proof });
+      const isNews = proof === "operator" ||
+        (proof === "off" || proof === "watchdog") && !claim.settledBy;
+      if (isNews) onEvent({ kind: "settled", host: claimedHost(claim), proof });
+    }
+  }
+
+  #settle(settlement: Settlement, turn: Turn, signal: AbortSignal): Promise<Proof | undefined> {
+    this.#awaited = settlement;
+    return settlement.run(turn, signal).finally(() => this.#awaited = undefined);
+  }
+
+  /** Replaces the settled claims by that of this term. Returns false if they must be read again. */
+  async #replace(
+    settled: readonly Settled[],
+    leadership: Leadership,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const { layout, acl } = this.#options;
+    const { zk, path: latch } = leadership.fence!;
+    const steps = settled.map(({ settlement: { stored, isRestoring }, proof }): TransactionStep => {
+      const { path, claim } = stored;
+      const version = proof === "none" ? stored.version : undefined;
+      if (!isRestoring) return { kind: "delete", path, version };
+      return { kind: "setData", path, data: encodeClaim({ ...claim, settledBy: proof }), version };
+    });
+    try {
+      await zk.multi([
+        { kind: "check", path: latch },
+        {
+          kind: "create",
+          path: this.own.pathOf(leadership),
+          data: this.own.dataOf(leadership),
+          acl,
+        },
+        ...steps,
+      ], { signal });
+      return true;
+    } catch (error) {
+      const step = error instanceof TransactionError ? error.step.kind : undefined;
+      const isRepeatable = isZkError(error, "ConnectionLoss", "NoNode", "NodeExists", "BadVersion");
+      if (step === "check" || !isRepeatable) throw error;
+      if (step === "create") {
+        await retryOnConnectionLoss(() => zk.createPath(layout.claims, { acl, signal }), {
+          signal,
+        });
+      }
+      return false;
+    }
+  }
+
+  #settlementOf(stored: StoredClaim): Settlement {
+    const { member: { search }, services: { connection } } = this.#options;
+    const { path, claim } = stored;
+    const settlement = this.#settlements.get(path) ?? new Settlement(stored, {
+      ...this.#options,
+      power: this.#power,
+      isOwnHost: this.own.isOfThisHost(claim),
+      sighting: () => ({
+        steadySince: search.steadySince,
+        wasSeen: (this.#heartbeats.get(claim.participant)?.at ?? -Infinity) >
+          search.steadySince + CATCH_UP_MS,
+      }),
+      isInZooKeeper: () =>
+        connection.value.kind === "connected" && this.#known.some((one) => one.path === path),
+      onRestored: () => this.#wake(),
+    });
+    settlement.stored = stored;
+    this.#settlements.set(path, settlement);
+    return settlement;
+  }
+
+  async #findObstacle(leadership: Leadership, signal: AbortSignal): Promise<string | undefined> {
+    const { layout, defects, replica } = this.#options;
+    const { zk } = leadership.fence!;
+    const [pause, stop, stale] = await Promise.all([
+      statIfAllowed(zk, layout.pause, { signal }),
+      statIfAllowed(zk, layout.program.stop, { signal }),
+      replica?.whyNotAlone(leadership, signal),
+    ]);
+    if (pause) return "failovers are paused";
+    if (stop) return "the program is stopped";
+    return stale ?? defects().find((defect) => rankWith(defect) < RANKS.suspect)?.reason;
+  }
+
+  async #update(zk: ZooKeeper, round: Round): Promise<void> {
+    const { layout, member, policy, services } = this.#options;
+    const { signal } = round;
+    this.#wake = round.watch;
+    await this.#recordConfirmations(zk, signal);
+    const claims = this.#known = await readClaims(zk, layout.claims, round);
+    const seen = claims.map(({ path }) => path).sort();
+    // It is stored, because a lone survivor has often just booted.
+    member.rememberClaims({
+      seen: policy && services.takeover && seen.length > 0 ? seen : undefined,
+    });
+    await this.own.update(zk, claims, signal);
+    for (const [path, settlement] of this.#settlements) {
+      const { claim } = claims.find((stored) => stored.path === path) ?? {};
+      if (claim?.settledBy && settlement.isRestored) await orGone(zk.delete(path, { signal }));
+      if (claim === undefined && settlement !== this.#awaited) this.#settlements.delete(path);
+    }
+  }
+
+  async #recordConfirmations(zk: ZooKeeper, signal: AbortSignal): Promise<void> {
+    for (const path of this.#confirmed) {
+      await confirmClaim(zk, path, signal);
+      this.#confirmed.delete(path);
+    }
+  }
+
+  readonly #onHeartbeat: HeartbeatListener = (path, version, master) => {
+    const id = `${path} ${version}`;
+    if (this.#heartbeats.get(master)?.id !== id) {
+      this.#heartbeats.set(master, { id, at: monotonicNow() });
+    }
+  };
+}

@@ -1,0 +1,81 @@
+/** The question of a new leader whether a former one still holds something, and its signed answer. */
+import type { WebClient } from "../../api/client/web_client.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
+import { type HostPort, readHostPort } from "../../config/values/host_port.ts";
+import { requestStatus } from "../../diagnosis/collect/master_status.ts";
+import type { Claim } from "../../election/claims.ts";
+import type { FailsafeMember } from "../../election/failsafe/member.ts";
+import { type Peers, Signer } from "../../election/failsafe/messages.ts";
+import { staysSilent } from "../../net/connect.ts";
+import { readJson } from "../../net/http/server/request_body.ts";
+import { jsonResponse, RequestError } from "../../net/http/server/responses.ts";
+import type { Route } from "../../net/http/server/router.ts";
+import { type Contact, type Holding, HOLDINGS } from "../../supervisor/fencing/rule.ts";
+
+export const HOLDING_PATH = "/api/v1/holding";
+const LIMITS = { maxBytes: 32_768, timeoutMs: 3000 };
+const SILENCE_MS = 1000;
+
+export interface AskOptions {
+  web: WebClient;
+  /** The namespace in ZooKeeper. */
+  cluster: string;
+  clusterId: string;
+  peers: Pick<Peers, "secrets">;
+  signal: AbortSignal;
+}
+
+/** Rejects only with the signal's reason. */
+export async function askHolder(claim: Claim, options: AskOptions): Promise<Contact> {
+  const { web, signal } = options;
+  const master = await Promise.try(() => readHostPort(claim.participant)).catch(() => undefined);
+  if (master === undefined) return "silent";
+  const isSilent = await staysSilent(master, { ms: SILENCE_MS, signal });
+  if (isSilent && web.isDirect(master)) return "silent";
+  const limit = { act: "The question", timeoutMs: LIMITS.timeoutMs, signal };
+  const answer = await abandonAfter((signal) => ask(master, claim, { ...options, signal }), limit)
+    .catch(() => void signal.throwIfAborted());
+  return answer ?? (isSilent ? "silent" : "reacts");
+}
+
+async function ask(
+  master: HostPort,
+  claim: Claim,
+  options: AskOptions,
+): Promise<Contact | undefined> {
+  const { web, clusterId, signal } = options;
+  const signer = new Signer(claim, options);
+  const question = signer.question();
+  const { status, body } = await web.post(master, HOLDING_PATH, {
+    body: question,
+    maxBytes: LIMITS.maxBytes,
+    signal,
+  });
+  if (status === 200) return HOLDINGS.find((holding) => signer.isAnswer(body, question, holding));
+  if (status === 409) return "other-host";
+  if (status !== 404) return undefined;
+  const { status: old } = await requestStatus(master, { web, maxWorkers: 0, signal });
+  return old?.clusterId === clusterId && /^0\.[0-5]\./.test(old.node.version) ? "old" : undefined;
+}
+
+/** The question needs no token, because it is signed. `holding` is undefined while the master starts. */
+export function holdingRoutes(
+  calls: { member?: () => FailsafeMember | undefined; holding?: () => Holding | undefined },
+): Route[] {
+  const answer = async (request: Request): Promise<Response> => {
+    const question = await readJson(request, LIMITS);
+    const member = calls.member?.();
+    if (!member) {
+      throw new RequestError(503, "This master takes no part in an election in ZooKeeper");
+    }
+    // A master that starts may not have cleaned up after the previous one.
+    const holding = calls.holding?.() ?? "anything";
+    const signed = new Signer(member, member).answer(question, holding);
+    if (signed === "other-host") throw new RequestError(409, "Another host has its address now");
+    if (!signed) {
+      throw new RequestError(403, "The signature is invalid; compare masterd.token-file");
+    }
+    return jsonResponse(200, { holding, ...signed });
+  };
+  return [{ method: "POST", path: HOLDING_PATH, access: "public", answer }];
+}

@@ -1,0 +1,58 @@
+/** Connects the claims of a master with its configuration, its peers and the fence agent. */
+import type { WebClient } from "../../api/client/web_client.ts";
+import { readHostPort } from "../../config/values/host_port.ts";
+import { nodeAcl } from "../../coordination/zookeeper_access.ts";
+import { requestStatus } from "../../diagnosis/collect/master_status.ts";
+import { isSameName } from "../../diagnosis/text.ts";
+import { claimedHost } from "../../election/claims.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { staysSilent } from "../../net/connect.ts";
+import { bootId } from "../../os/boot_id.ts";
+import { openDevice } from "../../supervisor/fencing/agent.ts";
+import type { SessionRecorder } from "../../supervisor/release/session_recorder.ts";
+import { isMount } from "../../supervisor/units/unit_name.ts";
+import type { LeaderCommand } from "../leader_command.ts";
+import type { MasterOptions } from "../options.ts";
+import { Claims, type ClaimsOptions } from "./claims.ts";
+import { askHolder } from "./holder_calls.ts";
+
+interface ClaimParts
+  extends Pick<ClaimsOptions, "member" | "services" | "defects" | "replica" | "onEvent"> {
+  command: LeaderCommand | undefined;
+  recorder: SessionRecorder;
+  web: WebClient;
+}
+
+/** A failover waits for this after the agent's `off`. */
+const SILENCE_MS = 500;
+
+export function openClaims({ configuration, logger }: MasterOptions, parts: ClaimParts): Claims {
+  const { zookeeper, fencing, watchdog, confDir, highAvailability: { clusterId } } = configuration;
+  const { member, member: { cluster, peers }, command, recorder, web } = parts;
+  const claims = new Claims({
+    ...parts,
+    layout: electionLayout(zookeeper.namespace),
+    acl: nodeAcl(zookeeper),
+    bootId: bootId(),
+    hasWatchdog: watchdog !== undefined,
+    policy: fencing,
+    hasDisk: command?.settings.units?.some(isMount)
+      ? (signal) => command.program.hasDisk!(signal)
+      : undefined,
+    onClaim: recorder.claimChanged,
+    inherited: recorder.inherited.claim,
+    others: () =>
+      peers.configured().filter((participant) =>
+        !isSameName(claimedHost({ participant }), claimedHost(member))
+      ),
+    openDevice: (host) => openDevice(host, { agent: fencing!.agent, confDir }),
+    isSilent: (master, signal) => staysSilent(readHostPort(master), { ms: SILENCE_MS, signal }),
+    ask: (claim, signal) => askHolder(claim, { web, cluster, clusterId, peers, signal }),
+    askFencing: (master, signal) =>
+      Promise.try(() => requestStatus(readHostPort(master), { web, maxWorkers: 0, signal }))
+        .then(({ status }) => status?.fencing, () => undefined),
+    logger: logger.named("claims"),
+  });
+  if (recorder.inherited.doubt !== undefined) claims.own.noteDoubt(recorder.inherited.doubt);
+  return claims;
+}

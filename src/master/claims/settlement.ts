@@ -1,0 +1,289 @@
+/** Collects the facts about the claim of another host for `nextStep()`, and fences that host when the rule says so. */
+import { retryOnConnectionLoss } from "#zookeeper";
+import { delay } from "../../base/async/delay.ts";
+import { LatestValue } from "../../base/async/latest_value.ts";
+import { runTasks } from "../../base/async/run_together.ts";
+import { monotonicNow } from "../../base/clock.ts";
+import { describeError } from "../../base/log/logger.ts";
+import {
+  type Claim,
+  claimedHost,
+  type Proof,
+  readClaim,
+  type StoredClaim,
+  updateClaim,
+} from "../../election/claims.ts";
+import type { Defect } from "../../election/fitness.ts";
+import { isHeld, type Leadership } from "../../election/leadership.ts";
+import type { FenceDevice } from "../../supervisor/fencing/agent.ts";
+import {
+  type ClaimFacts,
+  type Contact,
+  type FencePolicy,
+  nextStep,
+  type Step,
+} from "../../supervisor/fencing/rule.ts";
+import type { AwaitedClaim } from "../../supervisor/fencing/status.ts";
+import { type Power, type PowerOptions, wrongDevice } from "./power.ts";
+
+export interface SettlementOptions extends Pick<PowerOptions, "isSilent" | "onEvent" | "logger"> {
+  policy: FencePolicy | undefined;
+  power: Power;
+  /** Rejects only with the signal's reason. */
+  ask: (claim: Claim, signal: AbortSignal) => Promise<Contact>;
+  isOwnHost: boolean;
+  /** Since when this master has had ZooKeeper without an outage, and whether it has seen the holder lead since then. */
+  sighting: () => { steadySince: number; wasSeen: boolean };
+  /** Whether ZooKeeper works and shows the claim, so that a leader will deal with its host. */
+  isInZooKeeper: () => boolean;
+  /** The host is switched on again, or that was given up. */
+  onRestored: () => void;
+}
+
+/** The term that wants to start. */
+export interface Turn {
+  leadership: Leadership;
+  /** Why it could not start the service now. */
+  findObstacle: (signal: AbortSignal) => Promise<string | undefined>;
+  /** The wait between two attempts, during which leadership may move. */
+  pause: (ms: number, signal: AbortSignal) => Promise<void>;
+}
+
+/** What only one term can rely on. */
+type Observed = Pick<ClaimFacts, "contact" | "obstacle" | "hasAttemptFailed"> & {
+  absentMs?: number;
+};
+
+const ASK_PAUSE_MS = 200;
+const RETRY_MS = 5000;
+const SILENCE_CHECKS = 3;
+const SILENCE_PAUSE_MS = 1000;
+
+/** It outlasts the terms of this master, so that a turn restarts neither the wait nor a fencing that has succeeded. */
+export class Settlement {
+  /** As last read. */
+  stored: StoredClaim;
+  readonly #options: SettlementOptions;
+  readonly #foundAt = monotonicNow();
+  readonly #observed = new LatestValue<Observed>({});
+  #hasReacted = false;
+  #isOverridden = false;
+  #isPausing = false;
+  #afterOff: Contact | undefined;
+  /** The digest of a device that belongs to another machine, which must not lose its power again. */
+  #wrongDevice: string | undefined;
+  #problem: string | undefined;
+  /** `unknown`: this master has ordered an `off` without a result. */
+  #power: "untouched" | "unknown" | "restoring" | "restored" = "untouched";
+
+  constructor(stored: StoredClaim, options: SettlementOptions) {
+    this.stored = stored;
+    this.#options = options;
+  }
+
+  get status(): AwaitedClaim | undefined {
+    const step = this.#step();
+    return step.kind === "settled" ? undefined : {
+      master: this.stored.claim.participant,
+      ...step.kind === "wait" ? { for: step.for, inMs: step.inMs } : { for: "agent" },
+      obstacle: this.#observed.value.obstacle,
+      problem: this.#problem,
+    };
+  }
+
+  /** Another master may reach the device. It gets its turn only between two attempts. */
+  get defect(): Defect | undefined {
+    if (!this.#observed.value.hasAttemptFailed) return undefined;
+    const reason = `it cannot fence ${this.#host}: ${this.#problem}`;
+    const turns = { isSuspect: true, needsCoolDown: true, isPending: !this.#isPausing };
+    return { level: "down", cause: "host", code: "fencing", reason, ...turns };
+  }
+
+  /** Whether the claim must stay, so that another leader would switch its host on. */
+  get isRestoring(): boolean {
+    return this.#power === "restoring";
+  }
+
+  get isRestored(): boolean {
+    return this.#power === "restored";
+  }
+
+  /** Ends the wait for a disk, at the operator's risk. */
+  override(): void {
+    if (this.status?.for !== "disk") return;
+    this.#options.logger.warn("an operator has forced the start, at the risk of a second mount");
+    this.#isOverridden = true;
+  }
+
+  /** Returns undefined if the claim is gone. The signal kills the agent. */
+  async run(turn: Turn, signal: AbortSignal): Promise<Proof | undefined> {
+    const { policy, power, isInZooKeeper, logger } = this.#options;
+    this.#observed.set({});
+    let step = this.#step();
+    try {
+      if (step.kind !== "settled") {
+        const { participant: master, unreleased } = this.stored.claim;
+        logger.warn("a former leader may still hold the service", {
+          master,
+          reason: unreleased?.reason,
+        });
+        await runTasks({
+          proof: (signal) =>
+            this.#observed.until(() => (step = this.#step()).kind === "settled", { signal }),
+          holder: (signal) => this.#observe(turn, signal),
+          device: policy && ((signal) => this.#fence(turn, signal)),
+        }, signal);
+        signal.throwIfAborted();
+      }
+      if (step.kind !== "settled") return undefined;
+      if (policy && step.proof !== "own-host") this.#restore();
+      return step.proof;
+    } finally {
+      if (this.#power === "unknown") {
+        this.#power = "untouched";
+        power.restore({ host: this.#host, isDeferred: isInZooKeeper });
+      }
+    }
+  }
+
+  get #host(): string {
+    return claimedHost(this.stored.claim);
+  }
+
+  #step(power?: ClaimFacts["power"]): Step {
+    const { policy, isOwnHost, sighting } = this.#options;
+    const { steadySince, wasSeen } = sighting();
+    return nextStep({
+      absentMs: 0,
+      ...this.#observed.value,
+      claim: { ...this.stored.claim, ...this.#isOverridden && { settledBy: "none" } },
+      isOwnHost,
+      policy,
+      wasSeenGoingSilent: wasSeen && !this.#hasReacted,
+      waitedMs: Math.max(0, monotonicNow() - Math.max(this.#foundAt, steadySince)),
+      power,
+      afterOff: this.#afterOff,
+    });
+  }
+
+  #note(observed: Observed): void {
+    this.#observed.set({ ...this.#observed.value, ...observed });
+  }
+
+  /** Returns when the claim is gone. It also runs during an attempt, which an answer or an operator can end. */
+  async #observe({ leadership, findObstacle }: Turn, signal: AbortSignal): Promise<void> {
+    const { ask, policy } = this.#options;
+    let absentSince: number | undefined;
+    while (true) {
+      if (policy) this.#note({ obstacle: await findObstacle(signal) });
+      const askedAt = monotonicNow();
+      const contact = await ask(this.stored.claim, signal);
+      this.#hasReacted ||= contact !== "silent";
+      absentSince = contact === "silent" || contact === "other-host"
+        ? absentSince ?? askedAt
+        : undefined;
+      this.#note({
+        contact,
+        absentMs: absentSince === undefined ? 0 : monotonicNow() - absentSince,
+      });
+      await delay(ASK_PAUSE_MS, { signal });
+      const read = () => readClaim(leadership.fence!.zk, this.stored.path, { signal });
+      const stored = await retryOnConnectionLoss(read, { signal });
+      if (stored === undefined) return;
+      this.stored = stored;
+    }
+  }
+
+  async #fence(turn: Turn, signal: AbortSignal): Promise<never> {
+    const needsDevice = (): boolean => {
+      const step = this.#step();
+      return step.kind === "fence" || step.kind === "wait" && step.checksPower === true;
+    };
+    while (true) {
+      await this.#observed.until(needsDevice, { signal });
+      const problem = await this.#attempt(turn, signal).then(() => undefined, describeError);
+      await this.#untilContact(signal);
+      if (problem === undefined || this.#step().kind !== "fence") {
+        await delay(Math.min(this.status?.inMs ?? Infinity, RETRY_MS), { signal });
+        continue;
+      }
+      this.#problem = problem;
+      this.#options.onEvent({ kind: "off-failed", host: this.#host, problem });
+      this.#note({ hasAttemptFailed: true });
+      this.#isPausing = this.#step().kind === "fence";
+      await turn.pause(RETRY_MS, signal).finally(() => this.#isPausing = false);
+    }
+  }
+
+  /** `status` overlaps with the first question to the holder, and also runs during the wait, which "off" ends. */
+  async #attempt({ leadership, findObstacle }: Turn, signal: AbortSignal): Promise<void> {
+    const device = await this.#options.power.open(this.#host);
+    if (device.digest === this.#wrongDevice) throw new Error(wrongDevice(this.#host));
+    const power = await device.status(signal);
+    await this.#untilContact(signal);
+    this.#note({ obstacle: await findObstacle(signal) });
+    if (this.#step(power).kind !== "fence") return;
+    // The write also shows that this master still leads, and that the claim still exists.
+    const claim = await retryOnConnectionLoss(() => {
+      const { zk, path: latch } = leadership.fence!;
+      const changes = power === "on" ? { wasOn: true } : {};
+      return updateClaim(zk, this.stored.path, { changes, latch, signal });
+    }, { signal });
+    if (claim === undefined) return;
+    this.stored = { ...this.stored, claim };
+    if (this.#step(power).kind === "fence" && isHeld(leadership)) {
+      await this.#switchOff(device, power, signal);
+    }
+  }
+
+  async #switchOff(device: FenceDevice, before: "on" | "off", signal: AbortSignal): Promise<void> {
+    const { power, onEvent, logger } = this.#options;
+    const [host, { wasOn = false }] = [this.#host, this.stored.claim];
+    logger.warn("switching off a host", { host });
+    power.cancel(host);
+    if (wasOn) this.#power = "unknown";
+    await device.switch("off", signal);
+    const hasReacted = !await this.#fallsSilent();
+    this.#afterOff = hasReacted ? "reacts" : "silent";
+    this.#note({});
+    if (hasReacted) {
+      this.#wrongDevice = device.digest;
+      this.#power = "untouched";
+      if (before === "on") power.restore({ host, switchedOff: device });
+      throw new Error(wrongDevice(host));
+    }
+    onEvent({ kind: "off", host, wasOn });
+    this.#restore(device);
+  }
+
+  /** It ignores the end of the term, after which this proof would cost the host another power cycle. */
+  async #fallsSilent(): Promise<boolean> {
+    const { signal } = new AbortController();
+    for (
+      let count = 1;
+      !await this.#options.isSilent(this.stored.claim.participant, signal);
+      count++
+    ) {
+      if (count === SILENCE_CHECKS) return false;
+      await delay(SILENCE_PAUSE_MS, { signal });
+    }
+    return true;
+  }
+
+  #restore(switchedOff?: FenceDevice): void {
+    const { power, onRestored } = this.#options;
+    if (
+      this.isRestoring || this.isRestored || !this.stored.claim.wasOn && this.#power !== "unknown"
+    ) return;
+    this.#power = "restoring";
+    const onEnd = (): void => {
+      this.#power = "restored";
+      onRestored();
+    };
+    power.restore({ host: this.#host, switchedOff, onEnd });
+  }
+
+  #untilContact(signal: AbortSignal): Promise<unknown> {
+    return this.#observed.until(({ contact }) => contact !== undefined, { signal });
+  }
+}

@@ -1,0 +1,97 @@
+/**
+ * What an elected leader does about the claim of an earlier term. With a fence agent, no clock takes part in a proof:
+ * the times only decide when the agent runs. docs/internals/fencing.md has the reasons.
+ * @module
+ */
+import type { Claim, Proof } from "../../election/claims.ts";
+
+/** What a master signs about itself. `no-disk`: its cleanup fails, but it has released all listed disks. */
+export const HOLDINGS = ["nothing", "no-disk", "anything"] as const;
+export type Holding = typeof HOLDINGS[number];
+
+/**
+ * The result of a question to the holder of a claim, which must be asked after the claim was read.
+ * - `old`: its master has a version without claims.
+ * - `other-host`: a master with another identity has its address.
+ * - `reacts`: its host accepts or refuses connections, but no master gives a valid answer.
+ * - `silent`: its host does neither.
+ */
+export type Contact = Holding | "old" | "other-host" | "reacts" | "silent";
+
+export interface FencePolicy {
+  readonly waitMs: number;
+  readonly fallback?: "watchdog";
+}
+
+export interface ClaimFacts {
+  claim: Claim;
+  isOwnHost: boolean;
+  /** Absent without a fence agent. */
+  policy?: FencePolicy;
+  /** Absent until the first question has ended. */
+  contact?: Contact;
+  /** For how long each contact has been `silent` or `other-host`. */
+  absentMs: number;
+  /** This master has seen the holder's heartbeats since its own start or outage, and no reaction after them. */
+  wasSeenGoingSilent: boolean;
+  /** Since this master has found the claim, or since its last outage. */
+  waitedMs: number;
+  /** Why this leader could not start the service afterwards. */
+  obstacle?: string;
+  /** What `status` has just said. Interpreters fail with the exit code for "off", so it proves nothing. */
+  power?: "on" | "off";
+  /** The contact after the agent's last successful `off`. */
+  afterOff?: Contact;
+  hasAttemptFailed?: boolean;
+}
+
+/**
+ * - `disk`: without an agent, its host has to release a disk.
+ * - `answer`: fence-wait has not passed.
+ * - `obstacle`: this leader must not fence.
+ * - `operator`: the device for this address may belong to the new host.
+ */
+export const WAITS = ["disk", "answer", "obstacle", "operator"] as const;
+
+export type Step =
+  | { kind: "settled"; proof: Proof }
+  | { kind: "wait"; for: typeof WAITS[number]; inMs?: number; checksPower?: boolean }
+  | { kind: "fence" };
+
+/** Without an agent, a host that could not release a disk is taken for dead after this silence. */
+export const DISK_SILENCE_MS = 10_000;
+
+export function nextStep(facts: ClaimFacts): Step {
+  const { claim, contact, policy } = facts;
+  if (facts.isOwnHost) return settled("own-host");
+  if (claim.settledBy) return settled(claim.settledBy);
+  if (facts.afterOff === "silent") return settled("off");
+  if (contact === "nothing") return settled("answer");
+  if (contact === "old") return settled("none");
+  return policy ? withAgent(facts, policy) : withoutAgent(facts);
+}
+
+function withoutAgent({ claim, contact, absentMs }: ClaimFacts): Step {
+  const hasDisk = Boolean(claim.unreleased?.disks.length) && contact !== "no-disk";
+  const isAwaited = hasDisk && !claim.hasWatchdog && absentMs < DISK_SILENCE_MS;
+  return isAwaited ? { kind: "wait", for: "disk" } : settled("none");
+}
+
+function withAgent(facts: ClaimFacts, { waitMs, fallback }: FencePolicy): Step {
+  const { claim, contact } = facts;
+  if (contact === "other-host") return { kind: "wait", for: "operator" };
+  if (facts.obstacle !== undefined) return { kind: "wait", for: "obstacle" };
+  if (contact === undefined) return { kind: "wait", for: "answer", checksPower: true };
+  const isSilent = contact === "silent";
+  if (isSilent && facts.hasAttemptFailed && fallback && claim.hasWatchdog) {
+    return settled("watchdog");
+  }
+  // After a blackout, the holder may only be slower to return. One that reacts may still finish its cleanup.
+  const inMs = Math.ceil(waitMs - facts.waitedMs);
+  const isDue = inMs <= 0 || isSilent && (facts.wasSeenGoingSilent || facts.power === "off");
+  return isDue ? { kind: "fence" } : { kind: "wait", for: "answer", inMs, checksPower: isSilent };
+}
+
+function settled(proof: Proof): Step {
+  return { kind: "settled", proof };
+}

@@ -1,0 +1,49 @@
+/** What a master reports about claims and fencing. */
+import * as v from "valibot";
+import { Amount, Flag, orAbsent, Printable, validItems } from "../../base/schema.ts";
+import { shortText } from "../../base/text/printable.ts";
+import type { Proof } from "../../election/claims.ts";
+import { WAITS } from "./rule.ts";
+
+const MAX_PROBLEM = 500;
+const MAX_DEVICES = 100;
+const Problem = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM)));
+
+/** The claim because of which an elected master starts nothing. */
+export type AwaitedClaim = v.InferOutput<typeof AwaitedClaim>;
+export const AwaitedClaim = v.object({
+  master: Printable,
+  for: v.picklist([...WAITS, "agent"]),
+  /** The rest of fence-wait. */
+  inMs: orAbsent(Amount),
+  /** Why this leader does not fence. */
+  obstacle: orAbsent(Problem),
+  /** Why the last attempt has failed. */
+  problem: orAbsent(Problem),
+});
+
+/** Absent without masterd.jobmanager.fence-agent, and while the master starts. */
+export type FencingStatus = v.InferOutput<typeof FencingStatus>;
+export const FencingStatus = v.object({
+  agent: Printable,
+  /** This master has a term, and ZooKeeper has its claim. */
+  hasClaim: Flag,
+  /** The last test of each other host's device. */
+  devices: validItems(v.object({ host: Printable, problem: orAbsent(Problem) }), MAX_DEVICES),
+  /** Why this master can no longer prove that its host holds nothing. */
+  doubt: orAbsent(Problem),
+});
+
+export type FenceEvent =
+  & { host: string }
+  & (
+    /** `off` has succeeded, and the host is silent. */
+    | { kind: "off"; wasOn: boolean }
+    | { kind: "on" }
+    /** One for each attempt. */
+    | { kind: "off-failed"; problem: string }
+    /** After the last attempt. */
+    | { kind: "on-failed"; problem: string }
+    /** The current term starts on this proof. */
+    | { kind: "settled"; proof: Extract<Proof, "off" | "operator" | "watchdog"> }
+  );
