@@ -14,6 +14,7 @@ import {
   publishedMaster,
   reportedLeaders,
 } from "./snapshot.ts";
+import { possibleHolder } from "./open_claims.ts";
 
 const MAX_SENTENCE = 600;
 
@@ -145,6 +146,8 @@ function whyOneMayServe(snapshot: ClusterSnapshot): string | undefined {
     }
     const former = possibleFailsafeLeader(snapshot, silent);
     if (former) return `${former} may still lead in failsafe mode`;
+    const holder = possibleHolder(snapshot);
+    if (holder) return `the former leader, ${holder}, may still hold it`;
     const unasked = unaskedFormerLeader(snapshot);
     return unasked && `the former leader, ${unasked}, has not been asked yet`;
   }

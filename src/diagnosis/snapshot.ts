@@ -29,6 +29,8 @@ export interface ClusterSnapshot {
   hasStoppedMasterInMaintenance?: boolean;
   /** Absent while no leader reports its workers. */
   workers?: WorkerCount;
+  /** From the configuration, which the masters may not have loaded. */
+  fenceAgent?: string;
   /** How many workers conf/workers lists. */
   expectedWorkers?: number;
   /** The last leaderships as a master reported them, newest first. */
@@ -68,6 +70,8 @@ export interface ElectionFacts {
   history?: readonly PastLeadership[];
   pause?: Pause;
   programStop?: ProgramStop;
+  /** Includes that of the current leader; absent if there are none. */
+  claims?: readonly OpenClaim[];
   /** Set if `remove-units` has run, and no master has since then. */
   isRetired?: boolean;
   /** Absent if no host is in maintenance. */
@@ -76,6 +80,13 @@ export interface ElectionFacts {
   removals?: readonly Maintenance[];
   /** What ZooKeeper does not allow the configured user to do. */
   refusals?: readonly Refusal[];
+}
+
+/** A claim that is not settled. */
+export interface OpenClaim {
+  participant: string;
+  /** Why its cleanup has not succeeded. */
+  unreleased?: string;
 }
 
 /** A place in the queue for leadership. */

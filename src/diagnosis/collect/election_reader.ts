@@ -17,15 +17,16 @@ import { isRemoval, readMaintenance } from "../../election/maintenance.ts";
 import { readProgramStop } from "../../election/program/records.ts";
 import { isRetired } from "../../election/retirement.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
-import type { ElectionFacts, Refusal, Registration } from "../snapshot.ts";
+import type { ElectionFacts, OpenClaim, Refusal, Registration } from "../snapshot.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { readClaims } from "../../election/claims.ts";
 
 /** The candidates, registrations and past leaders of an election. */
 export type Candidates =
   & Required<
     Pick<ElectionFacts, "queue" | "registrations" | "history" | "refusals">
   >
-  & Pick<ElectionFacts, "maintenance" | "removals" | "programStop" | "isRetired">;
+  & Pick<ElectionFacts, "maintenance" | "removals" | "programStop" | "isRetired" | "claims">;
 
 /** More nodes than any cluster has; limits the reads if another program creates many nodes there. */
 const MAX_READ = 200;
@@ -61,17 +62,24 @@ export class ElectionReader {
     const { latch, masters, connectionInfo, history: historyPath } = this.#layout;
     const options = { watch: this.#watch, signal };
     const refusals: Refusal[] = [];
-    const [latchNames, masterNames, information, history, maintenance, programStop] = await Promise
-      .all([
-        this.#children(latch, refusals, options),
-        this.#children(masters, refusals, options),
-        statIfAllowed(this.#zk, connectionInfo, options).then((stat) =>
-          stat === "denied" ? undefined : stat
-        ),
-        permitted("read", historyPath, refusals, () => readHistory(this.#zk, historyPath, options)),
-        readMaintenance(this.#zk, { layout: this.#layout, ...options }),
-        readProgramStop(this.#zk, { layout: this.#layout, ...options }),
-      ]);
+    const [latchNames, masterNames, information, history, maintenance, programStop, claims] =
+      await Promise
+        .all([
+          this.#children(latch, refusals, options),
+          this.#children(masters, refusals, options),
+          statIfAllowed(this.#zk, connectionInfo, options).then((stat) =>
+            stat === "denied" ? undefined : stat
+          ),
+          permitted(
+            "read",
+            historyPath,
+            refusals,
+            () => readHistory(this.#zk, historyPath, options),
+          ),
+          readMaintenance(this.#zk, { layout: this.#layout, ...options }),
+          readProgramStop(this.#zk, { layout: this.#layout, ...options }),
+          this.#openClaims(refusals, options),
+        ]);
     const places = latchQueue(latchNames).candidates.slice(0, MAX_READ);
     this.#latchNodes = await this.#readNew(latch, places, this.#latchNodes, refusals, signal);
     const known = masterNames.slice(0, MAX_READ);
@@ -104,7 +112,21 @@ export class ElectionReader {
       refusals,
       ...Object.groupBy(maintenance, (entry) => isRemoval(entry) ? "removals" : "maintenance"),
       ...(programStop && { programStop }),
+      ...(claims.length > 0 && { claims }),
     };
+  }
+
+  async #openClaims(
+    refusals: Refusal[],
+    options: { watch: Watcher; signal: AbortSignal },
+  ): Promise<OpenClaim[]> {
+    const { claims: path } = this.#layout;
+    const all = await permitted("read", path, refusals, () => readClaims(this.#zk, path, options));
+    return (all ?? []).filter(({ claim }) => !claim.settledBy).slice(0, MAX_READ)
+      .map(({ claim }) => ({
+        participant: claim.participant,
+        unreleased: claim.unreleased?.reason,
+      }));
   }
 
   async #children(

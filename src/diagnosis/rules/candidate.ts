@@ -112,6 +112,11 @@ function ownObstacle(
     const advice = `${WAIT} read its log`;
     return no("busy", `${name} does not lead: it is ${role}`, advice);
   }
+  if (status.awaitedClaim) {
+    const sentence =
+      `${name} is elected, but ${status.awaitedClaim.master} may still hold the service`;
+    return no("not-ready", sentence, "Fix the other problems first");
+  }
   if (command?.kind === "cooling-down") {
     return no(
       "cooling-down",

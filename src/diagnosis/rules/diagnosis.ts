@@ -34,12 +34,14 @@ import { DISK_HELD, UNIT_CHANGING, UNIT_PROBLEM_RULES } from "./program_unit_rul
 import { PORT_TAKEN_ON_STANDBY } from "./port_rules.ts";
 
 export type { Finding, Severity } from "./finding.ts";
+import { FENCING_OUTAGE_RULES, FENCING_WARNING_RULES } from "./fencing_rules.ts";
 
 const ORDER: readonly Severity[] = ["critical", "warning", "ok"];
 
 /** All rules. Findings of equal severity keep this order, with causes first. */
 export const RULES: readonly Rule[] = [
   DISK_HELD,
+  ...FENCING_OUTAGE_RULES,
   ...DRBD_OUTAGE_RULES,
   ...PROTECTION_RULES,
   ZOOKEEPER_DISK,
@@ -71,6 +73,7 @@ export const RULES: readonly Rule[] = [
   PORT_TAKEN_ON_STANDBY,
   ...UNIT_PROBLEM_RULES,
   UNIT_MISMATCH,
+  ...FENCING_WARNING_RULES,
   ...DRIFT_RULES,
   UNIT_OUTDATED,
   UNIT_CHANGING,

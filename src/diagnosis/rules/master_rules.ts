@@ -30,6 +30,7 @@ import {
 } from "./unreachable_masters.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
+import { notedCleanups, possibleHolder } from "../open_claims.ts";
 
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [
@@ -50,8 +51,12 @@ export const MASTER_RULES: readonly Rule[] = [
     severity: "critical",
     when: ({ masters }) =>
       masters.every(isAway) && !masters.some(isCutOff) ? some(masters) : undefined,
-    sentence: (masters, { election }) =>
-      `No master ${election.kind === "unreachable" ? "answers" : "is running"}: ` +
+    sentence: (masters, snapshot) =>
+      `No master ${
+        snapshot.election.kind === "unreachable" || notedCleanups(snapshot).length > 0
+          ? "answers"
+          : "is running"
+      }: ` +
       listed(masters.map(absence)),
     advice: (masters) =>
       masters.every(({ answer }) => isSilent(answer))
@@ -192,7 +197,12 @@ export const MASTER_RULES: readonly Rule[] = [
     kind: "master-not-ready",
     severity: "warning",
     isTransient: true,
-    when: (snapshot) => some(answering(snapshot).filter(hasOtherObstacle)),
+    when: (snapshot) =>
+      some(
+        answering(snapshot).filter(hasOtherObstacle).filter(({ status }) =>
+          status.fitness?.code !== "fencing" || !possibleHolder(snapshot)
+        ),
+      ),
     sentence: (masters) => listed(masters.map(obstacleSentence)),
     advice: (masters) =>
       [...new Set(masters.map(({ status }) => obstacleAdvice(status)))].join(". "),
@@ -240,6 +250,9 @@ export function obstacleSentence(
 
 /** What to do about a standby that cannot lead. */
 export function obstacleAdvice(status: MasterStatus): string {
+  if (status.fitness?.code === "fencing") {
+    return "Repair that fence device. The master regains its rank after its cool-down";
+  }
   const advice = status.cannotLeadAdvice ??
     "Fix that on its host; its log and `masterd check-config` there have details";
   return advice + sandboxHint(status, "host");

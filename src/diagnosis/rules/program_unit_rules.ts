@@ -7,31 +7,47 @@ import { judgeService } from "../service.ts";
 import { actingLeader, answering, type ClusterSnapshot } from "../snapshot.ts";
 import { commandLog } from "./command.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
+import { claimWait, mayReport } from "../open_claims.ts";
 
 export const DISK_HELD: Rule = rule({
   name: "disk-held",
   severity: "critical",
   isLong: true,
   isTransient: true,
+  includesMaintenance: true,
   when: (snapshot) => answering(snapshot).find(({ status }) => status.awaitedDisks?.length),
   // `masterd status` prints no advice.
-  sentence: ({ name, status: { awaitedDisks: disks = [] } }) => {
+  sentence: ({ name, status: { awaitedDisks: disks = [] } }, snapshot) => {
+    const isAbsent = isHolderAbsent(snapshot);
     const facts = disks.map(({ master, device, unit }) =>
-      `${master} still has ${device} (${unit})`
+      `${master} ${isAbsent ? "has not confirmed the release of" : "still has"} ${device} (${unit})`
     );
     const commands = new Set(
       disks.map(({ device }) => `\`umount --all-targets ${quoted(device)}\``),
     );
     return `${name} starts no unit, because ${
       listed(facts)
-    }. End the users of the disk there, and run ${listed([...commands])}; ` +
-      "or run `masterd program start --force`, which risks a second mount";
+    }. End the users of the disk there, and run ${listed([...commands])}` +
+      (isAbsent
+        ? ". Then start the master there, which confirms it; or switch that host off"
+        : "") +
+      "; or run `masterd program start --force`, which risks a second mount";
   },
-  advice: () =>
+  advice: (_, snapshot) =>
     "As root on that host, `fuser -vm DEVICE` lists the users, and `grep DEVICE /proc/*/mounts` finds mounts in other namespaces. " +
-    "The units start as soon as the disk is free. A second mount can destroy the file system",
+    "The units start as soon as the disk is free" +
+    (isHolderAbsent(snapshot)
+      ? " and that master answers, or when its host has been silent for 10 s"
+      : "") +
+    ". A second mount can destroy the file system",
   explains: ["no-leader", "slow-start", "program-starting", "remarks"],
 });
+
+/** An unmount alone does not settle the claim of a master that cannot confirm it. */
+function isHolderAbsent(snapshot: ClusterSnapshot): boolean {
+  const wait = claimWait(snapshot);
+  return wait !== undefined && !mayReport(wait.master, snapshot);
+}
 
 /** Replaces "All is well" while the service is degraded. */
 export const UNIT_CHANGING: Rule = rule({

@@ -51,6 +51,7 @@ export const TABLE: Table = {
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
     drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe
+    cleanup-unfinished fence-device-unusable fence-doubt fence-failed fence-pending
     disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
   `.trim().split(/\s+/),
 };

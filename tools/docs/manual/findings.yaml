@@ -18,7 +18,7 @@ Program and addresses:
     remedy: >-
       Stop the command and release its resources on that host now. The master's log has the output
       of the hook. The master keeps trying, and returns to the election when it succeeds. A leader
-      without a watchdog device keeps leadership until then. `masterd switchover --force` moves it
+      with neither a watchdog device nor fencing keeps leadership until then. `masterd switchover --force` moves it
       anyway, which risks a second mount and the loss of unsaved files.
   unit-on-standby:
     meaning: >-
@@ -32,7 +32,8 @@ Program and addresses:
       file system of a listed mount.
     remedy: >-
       On that host, end the processes that `fuser -vm DEVICE` lists, and run `umount --all-targets
-      DEVICE`. The units then start. `masterd program start --force` ends the wait, but a second
+      DEVICE`. The units start when that host's master confirms it, so start that master if it does
+      not run. `masterd program start --force` ends the wait, but a second
       mount can destroy the file system.
   unit-changing:
     meaning: >-
@@ -146,6 +147,47 @@ Program and addresses:
       add addresses. While that master leads, clients cannot reach the service at that address.
     remedy: >-
       Run `masterd check-config` on that host, and fix what it reports.
+
+Claims and fencing:
+  cleanup-unfinished:
+    meaning: >-
+      A master does not answer or is starting, and its claim in ZooKeeper says that its cleanup has
+      failed or is unfinished. The program or a mount may still be active on its host.
+    remedy: >-
+      Release what the finding names, and start that master. It repeats the cleanup, and confirms it.
+  fence-failed:
+    meaning: >-
+      A former leader may still hold the service, and the [fence agent](fencing.md) cannot switch its
+      host off. Nothing starts. The masters keep trying.
+    remedy: >-
+      Repair the device or `conf/fence/HOST`, or bring back that host's master. Or make sure that the
+      host is off, and run `masterd fence confirm HOST --force`. If it is not off, two copies can run.
+  fence-pending:
+    meaning: >-
+      The elected master [needs a proof](fencing.md#when-a-host-is-switched-off) that a former leader
+      holds nothing. It waits for an answer or for the agent, or it must not fence, and says why.
+    remedy: >-
+      Wait, or remove the obstacle that the finding names. If the former leader's machine is off or
+      was replaced, run `masterd fence confirm HOST --force`. If it is not off, two copies can run.
+  fence-device-unusable:
+    meaning: >-
+      A master's test of another host's [fence device](fencing.md) has failed. If that host is lost
+      while it leads, the failover may need an operator.
+    remedy: >-
+      Repair the device, or correct `conf/fence/HOST` and run `masterd deploy-cluster`. The masters
+      test it again each minute.
+  fence-doubt:
+    meaning: >-
+      A process or an address may have escaped a master's cleanup. So a leader on another host will
+      first [fence](fencing.md) it, also after a switchover.
+    remedy: Fix the cause that the finding names, and reboot that host at a convenient time.
+  fencing-incomplete:
+    meaning: >-
+      A master has not loaded `masterd.jobmanager.fence-agent`, or the leader has no claim. The next
+      takeover may happen without a proof.
+    remedy: >-
+      Run `masterd deploy-cluster` and `masterd rolling-restart`. After a forced takeover, repair
+      ZooKeeper.
 
 DRBD:
   drbd-blocked:

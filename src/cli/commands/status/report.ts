@@ -40,6 +40,7 @@ import type { Finding } from "../../../diagnosis/rules/finding.ts";
 import { isDrift } from "../../../diagnosis/rules/drift_rules.ts";
 import { ungrouped } from "../../../diagnosis/rules/diagnosis.ts";
 import { serverNotes } from "../../../diagnosis/ensemble/versions.ts";
+import { fencingSummary } from "../../../diagnosis/rules/fencing_rules.ts";
 
 /** The first line of status and doctor. */
 export function serviceLine(snapshot: ClusterSnapshot, style: Style = PLAIN): string {
@@ -77,6 +78,7 @@ export function tables(
     ...programLine(snapshot),
     ...maintenanceLines(snapshot),
     ...protectionLines(snapshot),
+    ...fencingLine(snapshot),
     ...(files === undefined ? [] : [filesLine(files)]),
   ];
 }
@@ -138,6 +140,7 @@ export function formatJson(status: ClusterStatus): string {
     program: actingLeader(snapshot)?.status.program,
     virtualIps: actingLeader(snapshot)?.status.virtualIps,
     servers: snapshot.servers?.map((server) => ({ ...server, state: stateName(server.state) })),
+    fencing: fencingSummary(snapshot),
     service: judgeService(snapshot),
     verdict: findings[0],
     findings,
@@ -203,6 +206,11 @@ function programLine(snapshot: ClusterSnapshot): string[] {
     virtualIps && `virtual IP: ${listed(virtualIps)}`,
   ].filter(Boolean);
   return parts.length === 0 ? [] : [parts.join("; ")];
+}
+
+function fencingLine(snapshot: ClusterSnapshot): string[] {
+  const fencing = fencingSummary(snapshot);
+  return fencing ? [`fencing: ${fencing.agent}${fencing.isComplete ? "" : " (incomplete)"}`] : [];
 }
 
 function unitTable(snapshot: ClusterSnapshot, style: Style): string[] {

@@ -1,0 +1,192 @@
+/** Findings about claims and fencing. Their sentences include the remedy, because `masterd status` prints no advice. */
+import { listed } from "../../base/text/phrases.ts";
+import { quoted } from "../../base/text/shell_word.ts";
+import { parsePlace } from "../collect/master_snapshot.ts";
+import {
+  type ClaimWait,
+  claimWait,
+  fenceAgent,
+  notedCleanups,
+  possibleHolder,
+} from "../open_claims.ts";
+import { answering, type ClusterSnapshot, reportedLeaders } from "../snapshot.ts";
+import { type Rule, rule, some } from "./finding.ts";
+import { restartCommands } from "./remedies.ts";
+
+const OF_WAITING = ["no-leader", "slow-start", "program-starting", "repeated-moves", "remarks"];
+const OUTAGE = { severity: "critical", isLong: true, includesMaintenance: true } as const;
+/** The repair may need a switchover or a restart, so these must not prevent one. */
+const TOLERATED = { severity: "warning", isTolerated: true, isLong: true } as const;
+
+const FALSE_CONFIRMATION =
+  "Never confirm a host that is only paused or cut off: two copies would run";
+const TEST_DEVICE =
+  "To test a device, run `(cat conf/fence/HOST; echo; echo action=status) | AGENT` on that master";
+
+export const FENCING_OUTAGE_RULES: readonly Rule[] = [
+  rule({
+    name: "fence-failed",
+    ...OUTAGE,
+    when: failedFencing,
+    sentence: ({ host, cause }) =>
+      `Fencing of ${host} fails, so nothing starts (${cause}). Repair the device or conf/fence/${host}, ` +
+      `or bring back the master there; or ${confirmation(host)}`,
+    advice: () => `The masters keep trying. ${TEST_DEVICE}. ${FALSE_CONFIRMATION}`,
+    explains: [...OF_WAITING, "fence-pending", "fence-device-unusable"],
+  }),
+  rule({
+    name: "fence-pending",
+    kind: "no-leader",
+    ...OUTAGE,
+    isTransient: true,
+    when: (snapshot) => {
+      const wait = claimWait(snapshot);
+      return wait?.for === "disk" ? undefined : wait;
+    },
+    sentence: (wait, snapshot) =>
+      `${wait.elected} starts nothing, because ${wait.master} may still hold the service. ${
+        nextStep(wait, snapshot)
+      }`,
+    advice: ({ master, for: awaited }) =>
+      awaited === "agent"
+        ? "Wait for the result of the fence agent"
+        : awaited === "operator"
+        ? FALSE_CONFIRMATION
+        : `The wait ends when the master ${master} runs and has cleaned up. ${FALSE_CONFIRMATION}`,
+    explains: OF_WAITING,
+  }),
+  rule({
+    name: "cleanup-unfinished",
+    ...OUTAGE,
+    isTransient: true,
+    when: (snapshot) => some(notedCleanups(snapshot)),
+    sentence: (notes) =>
+      `The cleanup has not succeeded on ${
+        listed(notes.map(({ name, reason }) => `${name} (${reason})`))
+      }, ` +
+      "so the program or its resources may still be active there",
+    advice: () =>
+      "Release that on its host; for a mount, `fuser -vm PATH` as root lists the processes that use it. " +
+      "Then start the master there, unless systemd does: it repeats the cleanup, and confirms it",
+  }),
+];
+
+export const FENCE_DEVICE_UNUSABLE: Rule = rule({
+  name: "fence-device-unusable",
+  ...TOLERATED,
+  when: (snapshot) =>
+    some(
+      answering(snapshot).flatMap(({ name, status }) =>
+        (status.fencing?.devices ?? []).filter(({ problem }) => problem).map((device) => ({
+          ...device,
+          name,
+        }))
+      ),
+    ),
+  sentence: (devices) =>
+    "The loss of a leader's host may need an operator: " +
+    [...Map.groupBy(devices, ({ host }) => host)].map(([host, all]) =>
+      `${listed(all.map(({ name }) => name).sort())} cannot use the fence device of ${host} (${
+        all[0]!.problem
+      })`
+    ).sort().join("; "),
+  advice: () =>
+    `Repair the device, or correct its file on all masters; they test it again each minute. ${TEST_DEVICE}`,
+});
+
+export const FENCING_WARNING_RULES: readonly Rule[] = [
+  FENCE_DEVICE_UNUSABLE,
+  rule({
+    name: "fence-doubt",
+    ...TOLERATED,
+    when: (snapshot) => some(answering(snapshot).filter(({ status }) => status.fencing?.doubt)),
+    sentence: (masters) =>
+      `${
+        listed(masters.map(({ name, status }) => `${name} (${status.fencing!.doubt})`))
+      } cannot prove that ` +
+      "its cleanup is complete, so a leader on another host will first fence it, also after a switchover",
+    advice: () => "Fix that cause, and reboot the host at a convenient time, which ends the doubt",
+  }),
+  rule({
+    name: "fencing-incomplete",
+    ...TOLERATED,
+    isTransient: true,
+    includesMaintenance: true,
+    when: whyIncomplete,
+    sentence: (reason) => `Fencing is incomplete: ${reason}`,
+    advice: (_, snapshot) =>
+      withoutKey(snapshot).length > 0
+        ? `Give all hosts the same version and configuration, and run ${restartCommands(snapshot)}`
+        : "The leader writes its claim as soon as it reaches ZooKeeper; if it does not, read its log",
+  }),
+];
+
+/** Undefined without a fence agent. */
+export function fencingSummary(
+  snapshot: ClusterSnapshot,
+): { agent: string; isComplete: boolean } | undefined {
+  const agent = fenceAgent(snapshot);
+  if (agent === undefined) return undefined;
+  const hasClaim = answering(snapshot).some(({ status }) => status.fencing?.hasClaim) ||
+    Boolean(snapshot.election.claims?.length);
+  return { agent, isComplete: hasClaim && whyIncomplete(snapshot) === undefined };
+}
+
+function whyIncomplete(snapshot: ClusterSnapshot): string | undefined {
+  if (fenceAgent(snapshot) === undefined) return undefined;
+  const names = some(withoutKey(snapshot));
+  if (names) return `masterd.jobmanager.fence-agent is not loaded on ${listed(names)}`;
+  const leader = reportedLeaders(snapshot).find(({ status }) => !status.fencing?.hasClaim);
+  return leader && `the leader, ${leader.name}, has no claim in ZooKeeper`;
+}
+
+function withoutKey(snapshot: ClusterSnapshot): string[] {
+  return answering(snapshot)
+    .filter(({ status: { role, fencing } }) =>
+      !fencing && (role === "leader" || role === "standby")
+    )
+    .map(({ name }) => name).sort();
+}
+
+/** Between two turns, and during the first attempt of the next master, only the one that gave up knows the failure. */
+function failedFencing(snapshot: ClusterSnapshot): { host: string; cause: string } | undefined {
+  const [holder, wait] = [possibleHolder(snapshot), claimWait(snapshot)];
+  const isTrying = wait
+    ? wait.for === "agent" || wait.for === "answer"
+    : !snapshot.election.pause && reportedLeaders(snapshot).length === 0;
+  if (holder === undefined || !isTrying) return undefined;
+  const { host } = parsePlace(holder);
+  if (wait?.problem) return { host, cause: `${wait.elected}: ${wait.problem}` };
+  const former = answering(snapshot).find(({ status }) => status.fitness?.code === "fencing");
+  return former && { host, cause: `${former.name}: ${former.status.fitness!.reason}` };
+}
+
+function nextStep(wait: ClaimWait, { election }: ClusterSnapshot): string {
+  const { host } = parsePlace(wait.master);
+  if (wait.for === "agent") return `It is fencing ${host}`;
+  if (wait.for === "operator") {
+    return `It does not fence ${host}, because a master with another identity has that address now. ` +
+      `To continue, ${confirmation(host, "the former machine")}`;
+  }
+  if (wait.for === "obstacle") {
+    const remedy = election.pause
+      ? "Run `masterd resume`"
+      : election.programStop
+      ? "Run `masterd program start`"
+      : "Fix that";
+    return `It does not fence ${host}, because it could not start afterwards: ${wait.obstacle}. ` +
+      `${remedy}, or bring back the master there`;
+  }
+  if (wait.inMs === undefined) return "It is asking that master";
+  return `It fences ${host} in ${
+    Math.ceil(wait.inMs / 1000)
+  } s, unless that master confirms its cleanup. ` +
+    `To continue sooner, ${confirmation(host)}`;
+}
+
+function confirmation(host: string, machine = "that host"): string {
+  return `make sure that ${machine} is off, and run \`masterd fence confirm ${
+    quoted(host)
+  } --force\`, ` +
+    "which otherwise risks a second copy";
+}
