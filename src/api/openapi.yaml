@@ -234,6 +234,39 @@ paths:
         "409": { $ref: "#/components/responses/Error" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Error" }
+  /api/v1/holding:
+    post:
+      tags: [status]
+      operationId: holding
+      summary: Asks a former leader what it still holds
+      description: Only for settling its claim. Request and answer are signed with HMAC-SHA256.
+      requestBody:
+        required: true
+        content:
+          application/json:
+            schema:
+              type: object
+              required: [payload, signatures]
+              properties:
+                payload: { type: string }
+                signatures: { type: array, items: { type: string } }
+      responses:
+        "200":
+          description: The answer
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [holding, signature]
+                additionalProperties: false
+                properties:
+                  holding: { enum: [nothing, no-disk, anything] }
+                  signature: { type: string }
+        "400": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
+        "409": { $ref: "#/components/responses/Error" }
+        "413": { $ref: "#/components/responses/Error" }
+        "503": { $ref: "#/components/responses/Error" }
   /api/v1/takeover:
     post:
       tags: [status]
@@ -742,6 +775,33 @@ components:
           type: array
           description: This elected master starts nothing while other masters have these disks
           items: { $ref: "#/components/schemas/HeldDisk" }
+        awaitedClaim:
+          type: object
+          description: This elected master starts nothing, because a former leader may still hold the service
+          required: [master, for]
+          properties:
+            master: { type: string, description: The former leader }
+            for: { enum: [disk, answer, obstacle, operator, agent] }
+            inMs: { type: number, description: The rest of fence-wait }
+            obstacle: { type: string, description: Why this master does not fence }
+            problem: { type: string, description: Why the last attempt has failed }
+        fencing:
+          type: object
+          description: Absent without a fence agent, and while this master starts
+          required: [agent, hasClaim, devices]
+          properties:
+            agent: { type: string }
+            hasClaim: { type: boolean, description: ZooKeeper has the claim of its current term }
+            devices:
+              type: array
+              description: The last test of each other host's device
+              items:
+                type: object
+                required: [host]
+                properties:
+                  host: { type: string }
+                  problem: { type: string }
+            doubt: { type: string, description: Why it cannot prove that its host holds nothing }
         checkPort:
           type: object
           description: The port of the health check; absent with hot standbys, and without a program
@@ -778,7 +838,7 @@ components:
             level: { enum: [recovering, partial, failing, down, barred] }
             code:
               type: string
-              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, spelling, replica, state-access or newer-files
+              description: The kind of the reason, such as host-check, command, address, storage, host, cool-down, spelling, replica, fencing, state-access or newer-files
             awaits: { type: string, description: The master that has newer files }
             reason: { type: string }
         moves:
@@ -1352,6 +1412,17 @@ components:
         afterStop:
           enum: [succeeded, failed, unconfirmed]
           description: The state of its after-stop hook when another master could take over
+        fencings:
+          type: array
+          description: The fencings after its end, newest first
+          items:
+            type: object
+            required: [host, proof, by, at]
+            properties:
+              host: { type: string }
+              proof: { enum: ["off", operator, watchdog] }
+              by: { type: string, description: The master that has relied on it }
+              at: { type: string }
         isForced: { type: boolean, description: "It began with `takeover --force`" }
         outages:
           type: array

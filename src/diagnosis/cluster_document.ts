@@ -128,6 +128,7 @@ export function pastLeadership(recorded: BoundedLeadership): PastLeadership {
     ...recorded.maxGapMs !== undefined && { maxGapMs: recorded.maxGapMs },
     ...recorded.stoppedAt && { stoppedAt: shortText(recorded.stoppedAt) },
     ...recorded.afterStop && { afterStop: recorded.afterStop },
+    ...recorded.fencings && { fencings: recorded.fencings },
     ...isForced && { isForced },
     ...outages && {
       outages: outages.map((one) => ({

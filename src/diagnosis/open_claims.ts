@@ -20,7 +20,8 @@ export function claimWait(snapshot: ClusterSnapshot): ClaimWait | undefined {
 export function possibleHolder(snapshot: ClusterSnapshot): string | undefined {
   const isAwaited = ({ participant, unreleased }: OpenClaim): boolean => {
     const { status } = answering(snapshot).find(({ name }) => isSameName(name, participant)) ?? {};
-    if (status?.isElected || status?.role === "leader") return false;
+    const isFirst = snapshot.election.queue?.[0]?.participant === participant;
+    if (status?.role === "leader" || isFirst && mayReport(participant, snapshot)) return false;
     if (status && status.role !== "starting") {
       return Boolean(status.command?.unfinished ?? status.fencing?.doubt);
     }

@@ -1,7 +1,16 @@
 /** The history of leaderships and outages, and its format in ZooKeeper. */
 import * as v from "valibot";
 import { encodeJson, parseObject } from "../base/json_document.ts";
-import { Digits, NonEmpty, orAbsent, orNull, Port, tryParse, validItems } from "../base/schema.ts";
+import {
+  Digits,
+  NonEmpty,
+  orAbsent,
+  orNull,
+  Port,
+  Printable,
+  tryParse,
+  validItems,
+} from "../base/schema.ts";
 
 /**
  * Why a leader gave up leadership deliberately, and the closest reason that earlier releases know. They would take any
@@ -72,6 +81,26 @@ const Outage = v.object({
   cause: v.fallback(v.picklist(OUTAGE_CAUSES), "unknown"),
 });
 
+/** For each leadership. */
+export const MAX_FENCINGS = 5;
+
+/** The proof on which the master `by` has relied, because a former leader's host gave none. */
+export type Fencing = v.InferOutput<typeof Fencing>;
+const Fencing = v.object({
+  host: Printable,
+  proof: v.picklist(["off", "operator", "watchdog"]),
+  by: Printable,
+  at: Printable,
+});
+
+export function describeFencing({ host, proof }: Pick<Fencing, "host" | "proof">): string {
+  return {
+    off: `${host} was fenced`,
+    operator: `an operator has confirmed that ${host} is off`,
+    watchdog: `${host} could not be fenced, so the fallback relied on its watchdog`,
+  }[proof];
+}
+
 /** A leadership in the history. All times are for display only. */
 export type PastLeadership = v.InferOutput<typeof PastLeadership>;
 const PastLeadership = v.object({
@@ -105,6 +134,8 @@ const PastLeadership = v.object({
   lastServedAt: orAbsent(Text),
   /** The state of its after-stop hook when another master could take over. Absent without a hook. */
   afterStop: orAbsent(v.picklist(["succeeded", "failed", "unconfirmed"])),
+  /** Those after its end, newest first. A master of 0.5.0 or earlier drops them when it writes the node. */
+  fencings: orAbsent(validItems(Fencing, MAX_FENCINGS)),
   /** The time without service before it, including `stopMs` of the previous one; null if unknown. */
   gapMs: orNull(Span),
   cause: v.fallback(v.picklist(CAUSES), "unknown"),

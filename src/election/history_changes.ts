@@ -3,7 +3,15 @@
  * so it can be repeated after a write with an unknown outcome.
  */
 import { isDeepStrictEqual } from "node:util";
-import { isFailure, MAX_OUTAGES, type Outage, type PastLeadership, REPEAT_MS } from "./history.ts";
+import {
+  type Fencing,
+  isFailure,
+  MAX_FENCINGS,
+  MAX_OUTAGES,
+  type Outage,
+  type PastLeadership,
+  REPEAT_MS,
+} from "./history.ts";
 
 type History = readonly PastLeadership[];
 
@@ -48,6 +56,26 @@ export function withInserted(history: History, late: PastLeadership): History {
   return history.toSpliced(index, 1, corrected, { ...late, cause: next.cause });
 }
 
+/**
+ * Adds a fencing to the leadership before the term `epoch`, because that term may never be published. Without an earlier
+ * one, the oldest gets it.
+ */
+export function withFencing(
+  history: History,
+  { fencing, epoch }: { fencing: Fencing; epoch: bigint },
+): History {
+  const isListed = history.some(({ fencings }) =>
+    fencings?.some((one) => isDeepStrictEqual(one, fencing))
+  );
+  const index = history.findIndex((one) => BigInt(one.epoch) < epoch);
+  const before = history.at(index);
+  if (isListed || before === undefined) return history;
+  return history.with(index, {
+    ...before,
+    fencings: [fencing, ...before.fencings ?? []].slice(0, MAX_FENCINGS),
+  });
+}
+
 /** A forced leadership has the epoch of an earlier one. */
 export function isSameLeadership(a: PastLeadership, b: PastLeadership): boolean {
   return a.epoch === b.epoch && a.publishedAt === b.publishedAt;
@@ -62,7 +90,7 @@ function folded(history: History): History {
   for (const [index, one] of history.entries()) {
     const [newer, older] = [kept.at(-1), history[index + 1]];
     if (
-      newer === undefined || older === undefined || one.afterStop === "failed" ||
+      newer === undefined || older === undefined || one.afterStop === "failed" || one.fencings ||
       ![newer, one, older].every(hasFailedSoon)
     ) {
       kept.push(one);

@@ -37,6 +37,7 @@ import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
 import DOCS_DRBD_MD from "../../docs/drbd.md" with { type: "text" };
 import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
 import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
+import DOCS_FENCING_MD from "../../docs/fencing.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
 import DOCS_FINDINGS_MD from "../../docs/findings.md" with { type: "text" };
 import DOCS_FLINK_EXAMPLE_MD from "../../docs/flink-example.md" with { type: "text" };
@@ -53,6 +54,7 @@ import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" wi
 import DOCS_INTERNALS_DEVELOPMENT_MD from "../../docs/internals/development.md" with { type: "text" };
 import DOCS_INTERNALS_DRBD_MD from "../../docs/internals/drbd.md" with { type: "text" };
 import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
+import DOCS_INTERNALS_FENCING_MD from "../../docs/internals/fencing.md" with { type: "text" };
 import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
 import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
 import DOCS_INTERNALS_SUPERVISION_MD from "../../docs/internals/supervision.md" with { type: "text" };
@@ -188,6 +190,7 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "docs/drbd.md": DOCS_DRBD_MD,
   "docs/failover.md": DOCS_FAILOVER_MD,
   "docs/failsafe.md": DOCS_FAILSAFE_MD,
+  "docs/fencing.md": DOCS_FENCING_MD,
   "docs/files.md": DOCS_FILES_MD,
   "docs/findings.md": DOCS_FINDINGS_MD,
   "docs/flink-example.md": DOCS_FLINK_EXAMPLE_MD,
@@ -204,6 +207,7 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "docs/internals/development.md": DOCS_INTERNALS_DEVELOPMENT_MD,
   "docs/internals/drbd.md": DOCS_INTERNALS_DRBD_MD,
   "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
+  "docs/internals/fencing.md": DOCS_INTERNALS_FENCING_MD,
   "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
   "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
   "docs/internals/supervision.md": DOCS_INTERNALS_SUPERVISION_MD,

@@ -23,6 +23,7 @@ export function renderHistory(cluster, { nowMs, isCurrent }) {
   }
   const items = history.flatMap((leadership, index) => [
     ...(index === 0 && leader === null && isCurrent ? [renderOpenGap(leadership)] : []),
+    ...renderFencings(leadership, nowMs),
     renderLeadership(leadership, {
       nowMs,
       isActive: leadership.epoch === activeEpoch && !leadership.isForced,
@@ -57,7 +58,7 @@ function summaryOf(history) {
 /** @param {PastLeadership} leadership */
 function renderHook(leadership) {
   const { afterStop = "succeeded" } = leadership;
-  if (afterStop === "succeeded") return [];
+  if (afterStop === "succeeded" || afterStop === "unconfirmed" && leadership.fencings) return [];
   const text = afterStop === "failed"
     ? "Its after-stop hook had failed at the end"
     : "Replaced without proof that its after-stop hook had succeeded";
@@ -70,6 +71,28 @@ function renderHook(leadership) {
     ),
   ];
 }
+
+/**
+ * @param {PastLeadership} leadership
+ * @param {number} nowMs
+ */
+function renderFencings(leadership, nowMs) {
+  return (leadership.fencings ?? []).map(({ host, proof, by, at }, index) =>
+    element(
+      "li",
+      { key: `fencing ${index} after ${keyOf(leadership)}`, class: "gap long" },
+      mark("warning"),
+      element("b", {}, host),
+      ` ${PROOFS[proof]} (${by}, ${timeText(at, nowMs)})`,
+    )
+  );
+}
+
+const PROOFS = {
+  off: "was fenced",
+  operator: "was declared off by an operator",
+  watchdog: "could not be fenced, so the fallback relied on its watchdog",
+};
 
 /** @param {PastLeadership} last */
 function renderOpenGap({ epoch }) {

@@ -38,7 +38,7 @@ const PARALLEL_CALLS = 16;
 /** Shorter than for ZooKeeper, where finding a server may take time. */
 export const NODE_LIMIT_MS = 3000;
 
-type Settings = Pick<Configuration, "highAvailability" | "zookeeper" | "confDir">;
+type Settings = Pick<Configuration, "highAvailability" | "zookeeper" | "confDir" | "fencing">;
 
 /** Asks all masters and ZooKeeper servers. The CLI and the masters use it, so that they judge the same facts. */
 export class NodeSurvey {
@@ -70,6 +70,7 @@ export class NodeSurvey {
     return {
       ...seen,
       clocks: masters.flatMap(({ answer }) => answer.kind === "master" && answer.clock || []),
+      ...this.#settings.fencing && { fenceAgent: this.#settings.fencing.agent },
       expectedWorkers: expected.workerHosts.length,
       workers: await this.#countWorkers(seen, expected.workerHosts, options),
     };

@@ -30,7 +30,7 @@ export const FENCING_OUTAGE_RULES: readonly Rule[] = [
     when: failedFencing,
     sentence: ({ host, cause }) =>
       `Fencing of ${host} fails, so nothing starts (${cause}). Repair the device or conf/fence/${host}, ` +
-      `or bring back the master there; or ${confirmation(host)}`,
+      `or let the master there run and clean up; or ${confirmation(host)}`,
     advice: () => `The masters keep trying. ${TEST_DEVICE}. ${FALSE_CONFIRMATION}`,
     explains: [...OF_WAITING, "fence-pending", "fence-device-unusable"],
   }),
@@ -175,7 +175,7 @@ function nextStep(wait: ClaimWait, { election }: ClusterSnapshot): string {
       ? "Run `masterd program start`"
       : "Fix that";
     return `It does not fence ${host}, because it could not start afterwards: ${wait.obstacle}. ` +
-      `${remedy}, or bring back the master there`;
+      `${remedy}, or let the master there run and clean up`;
   }
   if (wait.inMs === undefined) return "It is asking that master";
   return `It fences ${host} in ${

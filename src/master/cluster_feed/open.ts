@@ -16,6 +16,8 @@ import { type MasterObserver, observeTogether } from "../master_observer.ts";
 import { ClusterFeed, type ClusterFeedOptions } from "./cluster_feed.ts";
 import { Viewers } from "./viewers.ts";
 import type { AppliedConfiguration } from "../../reload/live_configuration.ts";
+import { masterName } from "../../diagnosis/snapshot.ts";
+import { FenceAudit } from "../access/fence_audit.ts";
 
 export interface ClusterWatchOptions
   extends Pick<ClusterFeedOptions, "own" | "web" | "acceptsSwitchovers"> {
@@ -69,9 +71,10 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   journal.onEntry(() => feed.changed());
   const hasUnits = options.configuration.jobmanager.command?.units !== undefined;
   const journalWriter = new JournalWriter({ journal, role, pause, hasUnits });
+  const fenceAudit = new FenceAudit(audit, () => masterName(own().status.node));
   const others = election === undefined ? [] : [election.watch, election.recorder];
   return {
-    observer: observeTogether([journalWriter, ...others, feed], logger),
+    observer: observeTogether([journalWriter, fenceAudit, ...others, feed], logger),
     calls: { document: () => feed.document(), events: hub },
     audit,
     findings: () => feed.findings(),

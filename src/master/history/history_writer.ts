@@ -13,6 +13,7 @@ import {
 } from "../../election/leadership.ts";
 import { formatSessionId } from "../../zookeeper/relay/session_text.ts";
 import {
+  type Fencing,
   type LeadershipCause,
   MAX_LEADERSHIPS,
   type PastLeadership,
@@ -20,6 +21,7 @@ import {
 import {
   isSameLeadership,
   withBegun,
+  withFencing,
   withInserted,
   withOwnFacts,
 } from "../../election/history_changes.ts";
@@ -37,6 +39,8 @@ import { type AskLeader, causeOf, endingOf } from "./failover_cause.ts";
 import { FailoverTimer, type LeaderChange } from "./failover_timer.ts";
 import { Downtime, LASTING_STOP_MS, timeAgo } from "./downtime.ts";
 import { readServiceNote, writeServiceNote } from "./last_service.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import type { FenceEvent } from "../../supervisor/fencing/status.ts";
 
 export interface HistoryWriterOptions {
   /** The node that holds the history. */
@@ -98,6 +102,10 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
   /** The node may have changed since it was read, or has no watch. */
   #isStale = true;
   #wasForced = false;
+  /** That of the last term of this master. */
+  #epoch = 0n;
+  /** Not written yet, oldest first. */
+  #fencings: readonly { fencing: Fencing; epoch: bigint }[] = [];
   /** For how long heartbeats had been missing when the last leader disappeared. */
   #missedMs = 0;
   #lastEnding: Promise<void> = Promise.resolve();
@@ -108,6 +116,24 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
 
   get isServing(): boolean {
     return this.#own?.downtime.isSteady ?? false;
+  }
+
+  elected({ epoch }: Leadership): void {
+    this.#epoch = epoch;
+  }
+
+  fenced(event: FenceEvent): void {
+    const proof = event.kind === "settled" && event.proof !== "off" ? event.proof : event.kind;
+    if (proof !== "off" && proof !== "operator" && proof !== "watchdog") return;
+    const { host, webuiPort: port } = this.#options.node();
+    const fencing: Fencing = {
+      host: event.host,
+      proof,
+      by: formatHostPort({ host, port }),
+      at: timeAgo(0),
+    };
+    this.#fencings = [...this.#fencings, { fencing, epoch: this.#epoch }].slice(-MAX_LEADERSHIPS);
+    this.#request();
   }
 
   published(leadership: Leadership): void {
@@ -244,6 +270,7 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       if (this.#values?.connection.value.kind !== "connected") continue;
       const own = this.#own;
       const isWritten = await abandonAfter(async (signal) => {
+        if (this.#fencings.length > 0) await this.#writeFencings(signal);
         if (own?.leadership.fence) await this.#writeCurrent(own, signal);
         if (this.#late.length > 0) await this.#writeLate(signal);
       }, { act: "Writing the history", timeoutMs, signal }).then(() => true, (error) => {
@@ -367,6 +394,18 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
       wasListed || leaderships.some((one) => isSameLeadership(one, entry))
     );
     this.#late = this.#late.filter((one) => !done.includes(one));
+  }
+
+  /** An empty history has no place for them, so they wait for its first entry. */
+  async #writeFencings(signal: AbortSignal): Promise<void> {
+    const zk = await this.#values?.zookeeper?.connected(signal);
+    if (zk === undefined) return;
+    const due = this.#fencings;
+    const add = (stored: History): Promise<History> =>
+      Promise.resolve(due.reduce(withFencing, stored));
+    const { leaderships } = await changeHistory(this.#keeper({ zk }), add, signal);
+    this.#isStale = true;
+    if (leaderships.length > 0) this.#fencings = this.#fencings.filter((one) => !due.includes(one));
   }
 
   #begun({ epoch, fence, isForced }: Leadership): PastLeadership {

@@ -39,6 +39,13 @@ export function registerEvents(registry: Registry) {
       help: "Restarts of the leader's command after an unexpected exit.",
       registers,
     }),
+    fenceEvents: new Counter({
+      name: "masterd_fence_events_total",
+      help:
+        "Results of this master's fence agent, and takeovers that relied on an operator or a watchdog; absent without fencing.",
+      labelNames: ["event"],
+      registers,
+    }),
     storageFailures: new Counter({
       name: "masterd_state_errors_total",
       help: "Failures of the storage that holds the state.",

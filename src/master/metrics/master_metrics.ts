@@ -18,6 +18,9 @@ import {
 import { registerProcessMetrics } from "./process_gauges.ts";
 import { type MeasuredFacts, STATUS_GAUGES } from "./status_gauges.ts";
 import type { ServerSnapshot } from "../../diagnosis/snapshot.ts";
+import type { FenceEvent } from "../../supervisor/fencing/status.ts";
+
+const FENCE_EVENTS = ["off", "on", "off-failed", "on-failed", "operator", "watchdog"] as const;
 
 /**
  * The metrics of a master for Prometheus. No label contains names or texts of other programs, so
@@ -48,6 +51,10 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     this.#updateStatus(facts);
     this.#events.droppedLogLines.reset();
     this.#events.droppedLogLines.inc(facts.status.droppedLogLines ?? 0);
+    // Prometheus sees no increase in the first value of a series.
+    if (facts.status.fencing) {
+      for (const event of FENCE_EVENTS) this.#events.fenceEvents.inc({ event }, 0);
+    }
     this.#updateFindings(findings);
     this.#updateServers(servers);
     const { contentType } = this.registry;
@@ -68,6 +75,11 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
 
   published(): void {
     this.#events.leaderships.inc();
+  }
+
+  fenced(event: FenceEvent): void {
+    if (event.kind !== "settled") this.#events.fenceEvents.inc({ event: event.kind });
+    else if (event.proof !== "off") this.#events.fenceEvents.inc({ event: event.proof });
   }
 
   commandRestarts(): void {

@@ -16,6 +16,7 @@ import { invalidDaemons, isDrift } from "../../diagnosis/rules/drift_rules.ts";
 import { SERVICE_DOWN } from "../../diagnosis/rules/program_rules.ts";
 import { withoutMaintenance } from "../../diagnosis/rules/maintenance_rules.ts";
 import { UNIT_CHANGING } from "../../diagnosis/rules/program_unit_rules.ts";
+import { FENCE_DEVICE_UNUSABLE } from "../../diagnosis/rules/fencing_rules.ts";
 
 const SEVERITIES = ["ok", "warning", "critical"] as const;
 const MAX_PROBLEMS = 100;
@@ -91,6 +92,7 @@ export function judge(
     .filter((one, index) =>
       index === 0 ? one.severity !== "ok" : isDrift(one) || one.name === FILES_LEFT_BEHIND.name ||
         one.name === CERTIFICATE_EXPIRING.name || one.name === "validation-failing" ||
+        one.name === FENCE_DEVICE_UNUSABLE.name ||
         obstacles.includes(one) && one.name !== "remarks"
     )
     .flatMap((one) => [one, ...one.consequences?.filter(namesFailedNodes) ?? []])
@@ -155,7 +157,7 @@ function warnedOf({ warned, isPlanned, severity, problems }: Announced["verdict"
   return warned ?? (severity === "warning" && !isPlanned ? problems : []);
 }
 
-export type ChangeKind = Exclude<NotifyEvent["event"], "test">;
+export type ChangeKind = Exclude<NotifyEvent["event"], "fence" | "test">;
 
 /** How long a condition must last. Failovers and restarts of a master pass through shorter ones. */
 export const SETTLE_MS = 5000;

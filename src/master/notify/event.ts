@@ -2,6 +2,7 @@ import * as v from "valibot";
 import { Flag, orAbsent, orNull, Printable } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { SERVICE_STATES } from "../../api/cluster_document.ts";
+import { describeFenceEvent, type FenceEvent } from "../../supervisor/fencing/status.ts";
 
 const MAX_MESSAGE = 2000;
 const MAX_SUMMARY = 200;
@@ -18,7 +19,7 @@ const Service = v.object({
 const Fields = v.object({
   /** The same in all runs for one event. */
   id: v.pipe(v.string(), v.regex(/^[\w.-]{1,200}$/)),
-  event: v.picklist(["leader", "no-leader", "verdict", "test"]),
+  event: v.picklist(["leader", "no-leader", "verdict", "fence", "test"]),
   /** For display only. */
   at: Printable,
   clusterId: Printable,
@@ -26,7 +27,7 @@ const Fields = v.object({
   /** Absent in an event that release 0.2.0 has created or rewritten. */
   summary: orAbsent(Sentences),
   message: Sentences,
-  /** Null in a test; absent in an event of an earlier release. */
+  /** Null for `test` and `fence`; absent in an event of an earlier release. */
   service: orAbsent(v.nullable(Service)),
   /** The name of the most important finding. */
   finding: orNull(Printable),
@@ -69,6 +70,22 @@ export function testEvent(source: Pick<NotifyEvent, "clusterId" | "reportedBy">)
   const message = `This is a test of masterd.notify from ${source.reportedBy}`;
   const id = `${randomToken()}-test`;
   return createEvent({ ...source, id, event: "test", severity: "info", message });
+}
+
+/** Undefined for a failed `off`, which repeats, and is reported once by its finding; and for an `on` that works. */
+export function fenceEvent(
+  source: Pick<NotifyEvent, "clusterId" | "reportedBy">,
+  event: FenceEvent,
+): NotifyEvent | undefined {
+  const fact = describeFenceEvent(event);
+  if (fact === undefined || event.kind === "off-failed" || event.kind === "on") return undefined;
+  return createEvent({
+    ...source,
+    id: `${randomToken()}-fence`,
+    event: "fence",
+    severity: event.kind === "settled" && event.proof === "operator" ? "info" : "warning",
+    message: event.kind === "on-failed" ? `${fact}: ${event.problem}` : fact,
+  });
 }
 
 /** The start of an ID. */

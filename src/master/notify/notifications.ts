@@ -5,6 +5,7 @@ import type { AppliedConfiguration } from "../../reload/live_configuration.ts";
 import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import type { MasterViewOptions } from "./master_view.ts";
 import type { Notifier, NotifierOptions } from "./notifier.ts";
+import type { FenceEvent } from "../../supervisor/fencing/status.ts";
 
 export interface NotificationsOptions
   extends MasterViewOptions, Omit<NotifierOptions, "configuration"> {
@@ -25,6 +26,10 @@ export class Notifications implements MasterObserver {
   /** Why the last run of the command failed. */
   get problem(): string | undefined {
     return this.#notifier?.problem;
+  }
+
+  fenced(event: FenceEvent): void {
+    this.#notifier?.fenced(event);
   }
 
   reloaded(): void {

@@ -14,7 +14,7 @@ import {
   type Observation,
   SETTLE_MS,
 } from "./changes.ts";
-import { createEvent, type NotifyEvent, randomToken, testEvent } from "./event.ts";
+import { createEvent, fenceEvent, type NotifyEvent, randomToken, testEvent } from "./event.ts";
 import { isOut } from "./long_outage.ts";
 import { runNotifyCommand } from "./notify_command.ts";
 import { MAX_WAITING, Outbox, TOO_MANY } from "./outbox.ts";
@@ -26,6 +26,7 @@ import {
   SharedRecord,
 } from "./shared_record.ts";
 import { assignEvents, isOutdated } from "./pending_events.ts";
+import type { FenceEvent } from "../../supervisor/fencing/status.ts";
 
 export interface NotifierOptions {
   /** As last loaded. */
@@ -121,6 +122,12 @@ export class Notifier {
   /** Sends a test event if the last run failed, so that the finding can end without waiting for an incident. */
   retest(): void {
     this.#isTestDue = this.problem !== undefined;
+  }
+
+  /** It bypasses the shared record: only this master knows of it, and the power-off may have cost ZooKeeper its quorum. */
+  fenced(fencing: FenceEvent): void {
+    const event = fenceEvent(this.#source, fencing);
+    if (event) this.#outbox.add(event);
   }
 
   async run(signal: AbortSignal): Promise<void> {

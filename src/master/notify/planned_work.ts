@@ -12,6 +12,7 @@ const OF_ROLLOUT = [
   "configuration-differs",
   "configuration-not-applied",
   "different-versions",
+  "fencing-incomplete",
   "unit-mismatch",
 ];
 /** The critical findings of a leader or a job that is being replaced. All but the first are those of Flink. */

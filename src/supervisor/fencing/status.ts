@@ -4,6 +4,7 @@ import { Amount, Flag, orAbsent, Printable, validItems } from "../../base/schema
 import { shortText } from "../../base/text/printable.ts";
 import type { Proof } from "../../election/claims.ts";
 import { WAITS } from "./rule.ts";
+import { describeFencing } from "../../election/history.ts";
 
 const MAX_PROBLEM = 500;
 const MAX_DEVICES = 100;
@@ -47,3 +48,20 @@ export type FenceEvent =
     /** The current term starts on this proof. */
     | { kind: "settled"; proof: Extract<Proof, "off" | "operator" | "watchdog"> }
   );
+
+/** For reports. Undefined for the start after an `off`, which has an event of its own. */
+export function describeFenceEvent(event: FenceEvent): string | undefined {
+  const { host } = event;
+  switch (event.kind) {
+    case "off":
+      return `${host} was fenced${event.wasOn ? "" : ", and stays off because it was off before"}`;
+    case "on":
+      return `${host} was switched on again after its fencing`;
+    case "off-failed":
+      return `${host} cannot be fenced`;
+    case "on-failed":
+      return `${host} cannot be switched on again after its fencing`;
+    case "settled":
+      return event.proof === "off" ? undefined : describeFencing(event);
+  }
+}

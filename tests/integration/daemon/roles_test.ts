@@ -58,6 +58,7 @@ function allowedOn({ method, path }: Route, setup: Setup): readonly string[] {
     "POST /api/v1/program/:action": named(),
     // No token replaces the signature, or the file on the host.
     "POST /api/v1/failsafe": [],
+    "POST /api/v1/holding": [],
     "POST /api/v1/takeover": [],
     "POST /api/v1/promote-replica": [],
     "POST /rpc/v1/workers": setup.workers,

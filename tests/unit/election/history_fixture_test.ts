@@ -56,3 +56,18 @@ Deno.test("the last service and the state of the hook are further fields of form
   assert.deepEqual(JSON.parse(new TextDecoder().decode(bytes)), stored);
   assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
 });
+
+const STORED_BY_0_6 = `{"format":1,"leaderships":[{"epoch":"9","host":"a","port":8081,
+"publishedAt":"2026-01-02T03:04:05.678Z","endedAt":null,"ending":null,"gapMs":null,"cause":"expired",
+"process":null,"outages":[],"fencings":[
+{"host":"c","proof":"operator","by":"a:8081","at":"2026-01-02T04:02:00.000Z"},
+{"host":"b","proof":"watchdog","by":"c:8081","at":"2026-01-02T04:01:00.000Z"},
+{"host":"a","proof":"off","by":"b:8081","at":"2026-01-02T04:00:00.000Z"}]}]}`;
+
+Deno.test("fencings are a further field of format 1", () => {
+  const stored = JSON.parse(STORED_BY_0_6);
+  const { leaderships } = stored;
+  const bytes = encodeHistory(leaderships);
+  assert.deepEqual(JSON.parse(new TextDecoder().decode(bytes)), stored);
+  assert.deepEqual(decodeHistory(bytes), { kind: "readable", leaderships });
+});

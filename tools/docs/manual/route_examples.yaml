@@ -165,6 +165,7 @@ collectGarbage:
 # Only masterd calls these routes.
 failsafeState: null
 failsafe: null
+holding: null
 takeover: null
 promoteReplica: null
 registerWorker: null

@@ -1,7 +1,7 @@
 import type { Configuration } from "../../../config/configuration.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { abandonAfter } from "../../../base/async/abortable.ts";
-import type { Outage, PastLeadership } from "../../../election/history.ts";
+import { describeFencing, type Outage, type PastLeadership } from "../../../election/history.ts";
 import {
   type BoundedLeadership,
   gapText,
@@ -91,7 +91,7 @@ function startingAt(from: string, outage: Outage): Outage {
 }
 
 function remarksOn(
-  { cause, omitted, isForced, wasKilled, afterStop, stoppedAt }: BoundedLeadership,
+  { cause, omitted, isForced, wasKilled, afterStop, stoppedAt, fencings = [] }: BoundedLeadership,
   previous: PastLeadership | undefined,
 ): string {
   const firstCause = previous && !omitted && openOutage(previous)?.cause;
@@ -103,8 +103,9 @@ function remarksOn(
     firstCause && !implied.includes(firstCause) && `the gap began with: ${firstCause}`,
     wasKilled && "warning: its command was killed at the end",
     afterStop === "failed" && "warning: its after-stop hook had failed at the end",
-    afterStop === "unconfirmed" &&
+    afterStop === "unconfirmed" && fencings.length === 0 &&
     "warning: replaced without proof that its after-stop hook had succeeded",
+    ...fencings.map((one) => `${describeFencing(one)} (${one.by}, ${one.at})`),
   ].filter(Boolean).join("; ");
 }
 

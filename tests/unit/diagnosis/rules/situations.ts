@@ -18,6 +18,7 @@ import {
 } from "../../../support/examples/snapshots.ts";
 import type { ConfigurationReport } from "../../../../src/api/configuration_report.ts";
 import { ALONE, replica, STALE, withReplicas } from "../../../support/examples/replicas.ts";
+import type { FencingStatus } from "../../../../src/supervisor/fencing/status.ts";
 
 const AT_LIMIT = { kind: "at-limit", reason: "closes new connections" } as const;
 
@@ -797,6 +798,27 @@ export const SITUATIONS: readonly [
   ],
   ["drbd-degraded", withReplicas({}, { survivesPeer: false }), /have not confirmed/],
   ["drbd-unsafe", withReplicas({ unsafe: ["is odd"] }, {}), /on a:8081, r0 is odd$/],
+  ...([["fence-pending", undefined], ["fence-failed", "no reply"]] as const).map((
+    [name, problem],
+  ): typeof SITUATIONS[number] => [name, {
+    election: election({ leader: undefined }),
+    masters: [
+      master(
+        "a:8081",
+        reports({ status: { awaitedClaim: { master: "b:8081", for: "agent", problem } } }),
+      ),
+    ],
+  }, /fencing (of )?b/i]),
+  ["cleanup-unfinished", {
+    election: election({ claims: [{ participant: "c:8081", unreleased: "busy" }] }),
+  }, /on c:8081 \(busy\)/],
+  ["fencing-incomplete", { fenceAgent: "fence_x" }, /not loaded on a:8081 and b:8081$/],
+  ["fence-doubt", withFencing({ doubt: "sudo" }), /^a:8081 \(sudo\) cannot prove/],
+  [
+    "fence-device-unusable",
+    withFencing({ devices: [{ host: "b", problem: "no reply" }] }),
+    /a:8081 cannot use the fence device of b \(no reply\)$/,
+  ],
   ["disk-held", {
     election: election({ leader: undefined }),
     masters: [
@@ -967,4 +989,14 @@ function configured(ofStandby: Partial<ConfigurationReport>): Partial<ClusterSna
     },
   }));
   return { masters };
+}
+
+export function withFencing(ofLeader: Partial<FencingStatus>): Partial<ClusterSnapshot> {
+  const fencing = { agent: "fence_x", hasClaim: false, devices: [] };
+  return {
+    masters: [
+      leading("a:8081", { status: { fencing: { ...fencing, hasClaim: true, ...ofLeader } } }),
+      master("b:8081", reports({ status: { fencing } })),
+    ],
+  };
 }

@@ -435,3 +435,21 @@ Deno.test("HistoryWriter takes the last service from the note of the former lead
     );
   }
 });
+
+Deno.test("HistoryWriter records a fencing once, before its term is published", async () => {
+  await using started = await start();
+  const { recorder, zk, leadership } = started;
+  recorder.elected(leadership);
+  recorder.fenced({ kind: "off-failed", host: "a", problem: "no reply" });
+  recorder.fenced({ kind: "off", host: "a", wasOn: true });
+  await until(() => historyOf(zk)[0]!.fencings, Boolean, { intervalMs: 1 });
+  recorder.fenced({ kind: "settled", host: "a", proof: "off" });
+  recorder.fenced({ kind: "settled", host: "c", proof: "watchdog" });
+  recorder.published(leadership);
+  started.see();
+  const [, before] = await begun(zk);
+  assert.deepEqual(before!.fencings!.map(({ host, proof, by }) => [host, proof, by]), [
+    ["c", "watchdog", "b:8082"],
+    ["a", "off", "b:8082"],
+  ]);
+});
