@@ -8,6 +8,7 @@ export * from "./deploy_cluster/command.ts";
 export * from "./doctor/command.ts";
 export * from "./drill/command.ts";
 export * from "./events/command.ts";
+export * from "./fence/command.ts";
 export * from "./forward/command.ts";
 export * from "./guard/command.ts";
 export * from "./history/command.ts";

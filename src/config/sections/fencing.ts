@@ -1,3 +1,4 @@
+import { resolve } from "node:path";
 import type { FencePolicy } from "../../supervisor/fencing/rule.ts";
 import { defineKey } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
@@ -11,7 +12,7 @@ export interface FenceSettings extends FencePolicy {
 
 /** Fencing by the next leader. */
 export const KEYS = {
-  fenceAgent: defineKey("masterd.jobmanager.fence-agent", parseText, {
+  fenceAgent: defineKey("masterd.jobmanager.fence-agent", parseAgent, {
     description:
       "Fence agent, such as fence_ipmilan, with which a new leader switches off a host that may still hold the service. conf/fence/HOST has its options.",
   }),
@@ -30,6 +31,15 @@ export const KEYS = {
       "With watchdog, a leader whose fence agent fails relies on the watchdog of a silent host. Only for physical hosts.",
   }),
 };
+
+function parseAgent(text: string, { homeDir }: { homeDir: string }): string {
+  const agent = parseText(text);
+  // An agent with an argument ignores its input, and reboots.
+  if (/^-|^[^/]*\s|\s-|=/.test(agent)) {
+    throw new ValueError("must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST");
+  }
+  return agent.includes("/") ? resolve(homeDir, agent) : agent;
+}
 
 export function resolveFencing(
   resolver: SettingResolver,

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import { findConfFile, hasConfFile } from "../../config/syntax/conf_file.ts";
 import { SECRET_NAME } from "../../config/secrets.ts";
 import { OperationError } from "../errors.ts";
@@ -75,10 +75,12 @@ export function editedText(old: string | undefined, edit: (body?: string) => str
 
 /** Replaces the files only after all are written, so that a full disk changes nothing. */
 export async function writeFiles(files: readonly GeneratedFile[], confDir: string): Promise<void> {
-  const draftOf = (name: string) => join(confDir, `.${name}.${Deno.pid}`);
+  const draftOf = (name: string) => join(confDir, dirname(name), `.${basename(name)}.${Deno.pid}`);
   try {
     await Deno.mkdir(confDir, { recursive: true });
     for (const { name, text } of files) {
+      // Editors leave copies of the files in conf/fence, with any mode.
+      await Deno.mkdir(dirname(draftOf(name)), { recursive: true, mode: 0o700 });
       await Deno.writeTextFile(draftOf(name), text, hasSecret(text) ? { mode: 0o600 } : {});
       // Daemons may run as another user, whatever the umask.
       if (!hasSecret(text)) {

@@ -10,6 +10,7 @@ import { TOOLS } from "./host_needs.ts";
 import { checkWatchdog } from "./watchdog_checks.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
 import { INSTALL_JAVA } from "../../zookeeper_daemon/apache_choice.ts";
+import { INSTALL_AGENTS } from "../../supervisor/fencing/agent.ts";
 
 export type InspectedHost = HostNeeds & HostFacts;
 
@@ -120,6 +121,9 @@ function* checkResources(host: InspectedHost): Findings {
       ? "install it there"
       : `install it there, or put it into ${homeDir}/bin, which is copied to all hosts`;
     yield error("program-missing", `${program} is missing or not executable`, remedy);
+  }
+  if (host.missingAgent) {
+    yield error("program-missing", `${host.missingAgent} is missing or not executable`, INSTALL_AGENTS);
   }
   for (const file of host.missingFiles) {
     const remedy = `copy it there, or put it into the directory conf, which is copied to all hosts`;

@@ -78,6 +78,10 @@ if [[ -c ${watchdog[0]:-} ]]; then
     fact watchdog ipmiAction "$(<"${watchdog[2]}/action")"
   fi
 fi
+if [[ ${fence[0]:-} ]]; then
+  (PATH+=:${fence[1]} && require_program "${fence[0]}") || fact missing-agent "${fence[0]}"
+fi
+fact virtualization "$(systemd-detect-virt 2>/dev/null)"
 [[ -d /run/systemd/system ]] && fact systemd yes
 [[ -e $home/bin/config.sh ]] && fact installed yes
 for data in "$home"/state/zookeeper-*; do [[ -d $data ]] && fact server "${data##*-}"; done

@@ -13,6 +13,7 @@ import type { Resolved } from "../../config/setting_resolver.ts";
 import { ipmiDirectoryOf, sysfsDirectoryOf } from "../../supervisor/watchdog/device.ts";
 import type { WatchdogSettings } from "../../supervisor/watchdog/timing.ts";
 import type { HostPort } from "../../config/values/host_port.ts";
+import { AGENT_DIRECTORIES } from "../../supervisor/fencing/agent.ts";
 
 /** What the daemons of a host need. */
 export interface HostNeeds {
@@ -41,6 +42,7 @@ export interface HostNeeds {
   /** Scripts and configuration files that the deployment does not copy. */
   readonly files?: readonly string[];
   readonly virtualIps?: readonly VirtualIp[];
+  readonly fenceAgent?: string;
   readonly watchdog?: WatchdogSettings & { readonly masterCount: number };
   /** With `auto`, Apache ZooKeeper is used only if it is installed. */
   readonly server?: {
@@ -73,6 +75,7 @@ export async function readHostFacts(
     files = [],
     virtualIps = [],
     watchdog,
+    fenceAgent,
     dataDirs = [],
   }: HostNeeds,
   { ssh, signal }: ShellOptions,
@@ -84,6 +87,7 @@ export async function readHostFacts(
     directories,
     programs,
     files,
+    fence: [fenceAgent ?? "", AGENT_DIRECTORIES],
     "data_dirs": dataDirs,
     watchdog: watchdog
       ? [watchdog.path, sysfsDirectoryOf(watchdog.path), ipmiDirectoryOf(watchdog.path) ?? ""]
@@ -137,6 +141,9 @@ export function parseFacts(
     watchdogFacts: Object.fromEntries<string | undefined>(
       all("watchdog").map(words).map(([name, ...value]) => [name!, value.join(" ")]),
     ),
+    missingAgent: all("missing-agent").at(0),
+    /** As systemd-detect-virt prints it: `none` on a physical host. */
+    virtualization: all("virtualization").at(0),
     hasSystemd: one("systemd") === "yes",
     hasZooKeeperHome: one("zookeeper-home") === "yes",
     hasJava: one("java") === "yes",

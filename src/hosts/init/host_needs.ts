@@ -45,7 +45,7 @@ export async function hostNeeds(
     .filter(({ kind, provision }) => kind !== "program" && provision === undefined)
     .flatMap(({ path }) => unlessDeployed(resolve(homeDir, path), homeDir));
   const check = configuration.hostCheck?.target;
-  const { watchdog } = configuration;
+  const { watchdog, fencing } = configuration;
   const isShipped = await findShippedJars(homeDir) !== undefined;
   const isEnsemble = servers.length > 1;
   const hostsOf = (daemons: readonly { host: Host }[]): Host[] => daemons.map(({ host }) => host);
@@ -116,6 +116,7 @@ export async function hostNeeds(
       // The checks of the configuration cover the files of this host.
       files: masters.some(isHere) && !host.isLocal ? files : [],
       virtualIps: masters.some(isHere) ? configuration.service.virtualIps : [],
+      ...fencing && masters.some(isHere) && { fenceAgent: unlessDeployed(fencing.agent, homeDir)[0] },
       ...watchdog && masters.some(isHere) &&
         { watchdog: { ...watchdog, masterCount: masters.filter(isHere).length } },
       server: server &&

@@ -1,9 +1,10 @@
 /** The question of a new leader whether a former one still holds something, and its signed answer. */
 import type { WebClient } from "../../api/client/web_client.ts";
 import { abandonAfter } from "../../base/async/abortable.ts";
+import { fields } from "../../base/json_document.ts";
 import { type HostPort, readHostPort } from "../../config/values/host_port.ts";
 import { requestStatus } from "../../diagnosis/collect/master_status.ts";
-import type { Claim } from "../../election/claims.ts";
+import { type Claim, decodeClaim } from "../../election/claims.ts";
 import type { FailsafeMember } from "../../election/failsafe/member.ts";
 import { type Peers, Signer } from "../../election/failsafe/messages.ts";
 import { staysSilent } from "../../net/connect.ts";
@@ -36,6 +37,22 @@ export async function askHolder(claim: Claim, options: AskOptions): Promise<Cont
   const answer = await abandonAfter((signal) => ask(master, claim, { ...options, signal }), limit)
     .catch(() => void signal.throwIfAborted());
   return answer ?? (isSilent ? "silent" : "reacts");
+}
+
+/** Whether a master with the claim's identity answers. It needs no token: only that master checks the signature. */
+export async function isHolderRunning(
+  claim: Claim,
+  { web, cluster, signal }: Pick<AskOptions, "web" | "cluster" | "signal">,
+): Promise<boolean> {
+  if (claim.participant === decodeClaim(new Uint8Array()).participant) return false;
+  const body = new Signer(claim, { cluster, peers: { secrets: () => [] } }).question();
+  const { maxBytes, timeoutMs } = LIMITS;
+  const answer = await abandonAfter(
+    async (signal) => await web.post(readHostPort(claim.participant), HOLDING_PATH, { body, maxBytes, signal }),
+    { act: "The question", timeoutMs, signal },
+  ).catch(() => void signal.throwIfAborted());
+  const { holding, error } = fields(answer?.body);
+  return holding !== undefined || answer?.status === 403 && error !== undefined;
 }
 
 async function ask(

@@ -35,6 +35,7 @@ export const INIT: Declaration = {
     "before-start": text("COMMAND", "Runs before each start of that command"),
     "after-stop": text("COMMAND", "Runs after that command has exited"),
     "virtual-ip": text("ADDRESS", "Address of the leader, such as 10.0.0.9/24"),
+    "fence": text("AGENT", "Fence agent that switches off a lost leader, such as fence_ipmilan"),
     "watchdog": flag("Lets /dev/watchdog reset a leader's host that hangs or cannot clean up"),
     "no-watchdog": flag("Accepts the mount of a block device without a watchdog"),
     "witness": text("HOST", "Third host, which runs only a ZooKeeper server"),

@@ -33,6 +33,7 @@ import { checkConnections, routesOf } from "../../../hosts/init/firewall_checks.
 import { hostNeeds } from "../../../hosts/init/host_needs.ts";
 import {
   type ClusterRequest,
+  type ConfFiles,
   hasSetting,
   planCluster,
   timingOf,
@@ -55,10 +56,20 @@ import { counted, listed } from "../../../base/text/phrases.ts";
 import { type Host, listedMasters, type MasterDaemon } from "../../../hosts/host.ts";
 import { parseUnitNames } from "../../../config/values/unit_names.ts";
 import { chooseKey, requireAdmission, securePlan, warnIfOpen } from "./security.ts";
+import { describeFallback, fenceTemplates, requireSuitableAgent, withFallback } from "../../../hosts/init/fence_files.ts";
+import { FENCE_DIRECTORY } from "../../../supervisor/fencing/device_file.ts";
+
+interface Plan {
+  request: ClusterRequest;
+  /** The files without the settings of --secure. */
+  open: ConfFiles;
+  bodies: ConfFiles;
+}
 
 const KEY_OPTIONS = {
   "command": KEYS.jobmanagerCommand,
   "drbd": KEYS.jobmanagerDrbd,
+  "fence": KEYS.fenceAgent,
   "ready": KEYS.jobmanagerReady,
   "check": KEYS.hostCheck,
   "validate": KEYS.jobmanagerValidate,
@@ -85,20 +96,18 @@ export async function init(context: CommandContext): Promise<number> {
   const previous = await readGenerated(confDir, "flink-conf.yaml");
   const key = await chooseKey(request, context);
   const asked = { ...request, previous, settings: [...tokens, ...request.settings] };
-  const open = planCluster(asked);
-  // `masterd secure` keeps the timing, and a repeated call must recognize that file.
-  const isSecure = key !== undefined &&
-    !isGeneratedFrom(previous ?? "", securePlan(open, request)["flink-conf.yaml"]);
-  const planned = { ...asked, isSecure };
-  const bodies = {
-    // The list of an earlier call must not stay.
-    ...await readGenerated(confDir, "witnesses") && { witnesses: `${WITNESSES_NOTE}\n` },
-    ...key ? securePlan(planCluster(planned), request) : open,
-  };
+  const hadWitnesses = await readGenerated(confDir, "witnesses") !== undefined;
+  const planFor = (arePhysical: boolean): Plan =>
+    planFiles(arePhysical ? withFallback(asked) : asked, { hasKey: key !== undefined, hadWitnesses });
+  // Until the hosts are inspected, what an earlier call has found out about the same hosts applies.
+  let plan = planFor(true);
+  const isRepeated = isGeneratedFrom(await readGenerated(confDir, "masters") ?? "", plan.open.masters) &&
+    [plan.open, plan.bodies].some((files) => isGeneratedFrom(previous ?? "", files["flink-conf.yaml"]));
+  if (!isRepeated) plan = planFor(false);
   if (options.flag("dry-run")) {
     const units = new Map(request.settings).get(KEYS.jobmanagerUnits.name);
     if (units !== undefined) parseUnitNames(units);
-    for (const [name, body] of Object.entries(bodies)) {
+    for (const [name, body] of Object.entries(plan.bodies)) {
       context.print(`==> ${join(confDir, name)} <==\n${body}`);
     }
     return EXIT_OK;
@@ -106,7 +115,7 @@ export async function init(context: CommandContext): Promise<number> {
   const exampleDir = context.package && join(context.package.directory, "conf.example");
   const compare = async (): Promise<GeneratedFile[]> => [
     ...key ? [key] : [],
-    ...await compareFiles(bodies, confDir, { exampleDir, securedFrom: open }),
+    ...await compareFiles(plan.bodies, confDir, { exampleDir, securedFrom: plan.open }),
   ];
   const files = await compare();
   const tokenFiles = tokens.length > 0 ? [await tokenFile(confDir)] : [];
@@ -120,27 +129,33 @@ export async function init(context: CommandContext): Promise<number> {
     context,
   });
   return await runOperation(context, configuration, async (operation) => {
+    const { fencing } = configuration;
+    if (fencing) await requireSuitableAgent(fencing.agent, operation.signal);
     const inspected = options.flag("skip-checks") ? undefined : await checkHosts(needs, operation);
     if (inspected && hasSetting(request.settings, KEYS.quorum)) {
       await requireAdmission(configuration.zookeeper, operation.signal);
     }
     if (inspected) {
-      const lacksWatchdogChoice = !configuration.watchdog && !options.flag("no-watchdog");
+      const ofMasters = inspected.filter(({ host }) => masters.some((one) => one.host.key === host.key));
+      plan = planFor(ofMasters.every(({ virtualization }) => virtualization === "none"));
+      const lacksWatchdogChoice = !configuration.watchdog && !options.flag("no-watchdog") &&
+        (!fencing || hasSetting(request.settings, KEYS.jobmanagerDrbd));
       await requireSafeUnits(configuration, {
         ...operation,
         hosts: masters.map(({ host }) => host),
         lacksWatchdogChoice,
       });
     }
+    const templates = fencing ? await fenceTemplates(masters.map(({ host }) => host.name), { ...fencing, confDir }) : [];
     // The checks can take long enough for somebody to edit a file.
-    const changed = [...await compare(), ...tokenFiles]
+    const changed = [...await compare(), ...tokenFiles, ...templates]
       .filter(({ isKept }) => !isKept);
     await warnOfChanges(configuration, { ...directories, context });
     await completeInstallation(context, { isNew: true });
     await createConfFromExample(confDir);
     await writeFiles(changed, confDir);
 
-    const { sessionTimeoutMs, toleratedMs } = timingOf(planned);
+    const { sessionTimeoutMs, toleratedMs } = timingOf(plan.request);
     // A file that the user has edited may have another timing.
     if (
       toleratedMs !== undefined &&
@@ -158,6 +173,10 @@ export async function init(context: CommandContext): Promise<number> {
           "--failover-time 6s prevents that.",
       );
     }
+    if (fencing) {
+      const { configuration: written } = await readConfiguration({ ...directories, environment: {}, dynamicProperties: [] });
+      context.print(describeFallback(written));
+    }
     reportServers(needs, request, context);
     await warnIfOpen(context);
     if (!request.omitsWorkers && !configuration.taskmanager.command) {
@@ -169,6 +188,9 @@ export async function init(context: CommandContext): Promise<number> {
     context.print(
       changed.length > 0 ? `Wrote ${names} in ${confDir}.` : `${confDir} is up to date.`,
     );
+    if (templates.length > 0) {
+      context.print(`Fill in the files in ${join(confDir, FENCE_DIRECTORY)} before the next step.`);
+    }
     // start-cluster.sh copies the configuration only to hosts without an installation.
     const installed = inspected?.filter(({ isInstalled }) => isInstalled || context.package) ??
       needs;
@@ -180,6 +202,23 @@ export async function init(context: CommandContext): Promise<number> {
     }, context);
     return EXIT_OK;
   });
+}
+
+function planFiles(
+  asked: ClusterRequest,
+  { hasKey, hadWitnesses }: { hasKey: boolean; hadWitnesses: boolean },
+): Plan {
+  const open = planCluster(asked);
+  // `masterd secure` keeps the timing, and a repeated call must recognize that file.
+  const isSecure = hasKey &&
+    !isGeneratedFrom(asked.previous ?? "", securePlan(open, asked)["flink-conf.yaml"]);
+  const request = { ...asked, isSecure };
+  const bodies = {
+    // The list of an earlier call must not stay.
+    ...hadWitnesses && { witnesses: `${WITNESSES_NOTE}\n` },
+    ...hasKey ? securePlan(planCluster(request), asked) : open,
+  };
+  return { request, open, bodies };
 }
 
 /** A fresh tarball has no conf yet, so the search finds that of the package, whose service may be running. */

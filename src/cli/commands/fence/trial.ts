@@ -1,0 +1,155 @@
+/** `masterd fence test`. Only a changed boot ID proves that a device belongs to its host. */
+import { orGone, type ZooKeeper } from "#zookeeper";
+import { recordAction } from "../../../api/access/audit_records.ts";
+import { poll } from "../../../base/async/delay.ts";
+import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
+import { parseObject } from "../../../base/json_document.ts";
+import { quoted } from "../../../base/text/shell_word.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { KEYS } from "../../../config/keys.ts";
+import { formatHost } from "../../../config/values/host_port.ts";
+import { isSameName } from "../../../diagnosis/text.ts";
+import { findMaintenance } from "../../../election/maintenance.ts";
+import { readRegistrations } from "../../../election/registration.ts";
+import { OperationError } from "../../../hosts/errors.ts";
+import { cyclePower, type CycleResult, undoLateOff } from "../../../hosts/fencing/power_cycle.ts";
+import { type Host, listedMasters, locateHosts } from "../../../hosts/host.ts";
+import { masterdCommand } from "../../../hosts/installation.ts";
+import { ifReachable } from "../../../hosts/maintenance.ts";
+import { openServerOperation } from "../../../hosts/servers/planned_restart.ts";
+import { runShell } from "../../../hosts/ssh.ts";
+import { wrongDevice } from "../../../master/claims/power.ts";
+import { staysSilent } from "../../../net/connect.ts";
+import { type FenceDevice, openDevice } from "../../../supervisor/fencing/agent.ts";
+import { errorMessage } from "../../errors.ts";
+import { runOperation } from "../../host_operation.ts";
+import type { Request } from "../maintenance/one_service.ts";
+import { whyNeeded } from "./needed_host.ts";
+
+export interface Result {
+  outcome: "done" | "refused" | "failed" | "not-completed";
+  message: string;
+}
+
+interface Target {
+  host: Host;
+  port: number;
+  device: FenceDevice;
+}
+
+/** Only `fence test` calls it, on the tested host. */
+export const RESCUE_VERB = "rescue";
+const BOOT_TIMEOUT_MS = 900_000;
+const SSH_TIMEOUT_MS = 20_000;
+const SILENCE_MS = 1000;
+
+export function refused(message: string): Result {
+  return { outcome: "refused", message };
+}
+
+export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result> {
+  const { name, configuration, context: { options, printError }, signal } = request;
+  const timeoutMs = options.durationMs("timeout") ?? BOOT_TIMEOUT_MS;
+  const target = await findTarget(name, configuration).catch(errorMessage);
+  if (typeof target === "string") return refused(target);
+  const before = await readBootIds(request);
+  const obstacle = await whyNeeded(zk, request) ?? await whyUntestable(target, before, signal);
+  signal.throwIfAborted();
+  if (obstacle !== undefined) return refused(`${name} was not switched off: ${obstacle}`);
+  if (!options.flag("force")) {
+    return refused(`the test cuts the power of ${name} without a shutdown; add --force`);
+  }
+  await startRescue(target.host, request);
+  await using _ = await openServerOperation(configuration, { signal });
+  // The agent and SSH can take long enough for a failover.
+  const need = await whyNeeded(zk, request);
+  if (need !== undefined) return refused(`${name} was not switched off: ${need}`);
+  await recordAction(zk, "fence test", { zookeeper: configuration.zookeeper, detail: name, signal });
+  signal.throwIfAborted();
+  printError(`switching ${name} off and on; an interruption takes effect only afterwards`);
+  const failure = describeFailure(await cycle(target), target.host);
+  if (failure !== undefined) return { outcome: "failed", message: failure };
+  printError(`${name} is switched on again; waiting for its master`);
+  const hasBooted = (ids: readonly string[]): boolean => ids.some((id) => !before.includes(id));
+  const waiting = { timeoutMs, intervalMs: 1000, signal };
+  if (hasBooted(await poll(() => readBootIds(request), hasBooted, waiting))) {
+    return { outcome: "done", message: `${name} has rebooted, so its fence device works` };
+  }
+  const message = `no master on ${name} has reported a new boot within ${timeoutMs / 1000} s; ` +
+    "check the uptime of that host, and whether its master starts at boot";
+  return { outcome: "not-completed", message };
+}
+
+/** A host that sees its own device switched off knows that another machine was hit, maybe the one that runs the test. */
+export async function rescueOtherMachine(name: string, configuration: Configuration): Promise<number> {
+  const { device } = await findTarget(name, configuration);
+  return await undoLateOff(device) === undefined ? EXIT_OK : EXIT_FAILED;
+}
+
+async function startRescue(host: Host, { name, configuration, context }: Request): Promise<void> {
+  await runOperation(context, configuration, async ({ installation, ssh, signal }) => {
+    const command = quoted(masterdCommand(["fence", RESCUE_VERB, name], installation));
+    const { failure } = await runShell(host, `(setsid bash -c ${command} </dev/null &>/dev/null &)`, {
+      ssh: { ...ssh, timeoutMs: SSH_TIMEOUT_MS },
+      signal,
+    });
+    if (failure === undefined) return EXIT_OK;
+    context.printError(
+      `warning: ${name} cannot be reached by SSH; if its device is really that of this host, switch this host on yourself`,
+    );
+    return EXIT_OK;
+  });
+}
+
+async function findTarget(name: string, configuration: Configuration): Promise<Target> {
+  const { fencing, confDir } = configuration;
+  if (fencing === undefined) throw new OperationError(`${KEYS.fenceAgent.name} is not set`);
+  const masters = await listedMasters(configuration);
+  const master = masters.find(({ host }) => isSameName(formatHost(host.name), name));
+  if (master === undefined) throw new OperationError(`${name} is not in conf/masters`);
+  const hosts = masters.map(({ host }) => host.name);
+  return { ...master, device: await openDevice(master.host.name, { ...fencing, confDir, hosts }) };
+}
+
+async function whyUntestable(
+  { host, device }: Target,
+  bootIds: readonly string[],
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  // Without its user, because another login on this machine does not count as local.
+  const [machine] = await locateHosts([{ host: host.name, sshPort: host.sshPort }]);
+  if (machine!.isLocal) return "it could not switch itself on again; run this command on another host";
+  if (bootIds.length === 0) return "its master must run, to report the reboot";
+  return await device.status(signal)
+    .then((power) => power === "off" ? wrongDevice(host.name) : undefined, errorMessage);
+}
+
+async function cycle({ host, port, device }: Target): Promise<CycleResult> {
+  // The operator's terminal may be connected through the machine that loses its power.
+  const ignore = (): void => {};
+  Deno.addSignalListener("SIGHUP", ignore);
+  return await cyclePower(
+    device,
+    (signal) => staysSilent({ host: host.name, port }, { ms: SILENCE_MS, signal }),
+  ).finally(() => Deno.removeSignalListener("SIGHUP", ignore));
+}
+
+function describeFailure({ offProblem, hasReacted, onProblem }: CycleResult, { name }: Host): string | undefined {
+  const problem = hasReacted ? wrongDevice(name) : offProblem;
+  if (problem === undefined && onProblem === undefined) return undefined;
+  const power = onProblem === undefined
+    ? "The machine is on now"
+    : `The machine may still be off, so switch it on yourself: ${onProblem}`;
+  return `the test of ${name} has failed${problem ? `: ${problem}` : ""}. ${power}`;
+}
+
+/** Each call has its own session, because the host may have had the server of the previous one. */
+async function readBootIds({ name, configuration, signal }: Request): Promise<string[]> {
+  const nodes = await ifReachable(configuration, async (zk, { layout, signal }) => {
+    const own = (await readRegistrations(zk, layout.masters, { signal }))
+      .filter(({ participant }) => findMaintenance([{ name }], participant));
+    return await Promise.all(own.map(({ path }) => orGone(zk.getData(path, { signal }))));
+  }, signal) ?? [];
+  return nodes.map((node) => node && parseObject(node.data).bootId)
+    .filter((id) => typeof id === "string");
+}
