@@ -1,9 +1,9 @@
-import { resolve } from "node:path";
+import { invalidValue } from "../../base/config_error.ts";
 import type { FencePolicy } from "../../supervisor/fencing/rule.ts";
-import { defineKey } from "../key.ts";
+import { defineKey, type ParseContext } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parseDuration } from "../values/duration.ts";
-import { oneOf, parseText } from "../values/plain_values.ts";
+import { oneOf, parsePath, parseText } from "../values/plain_values.ts";
 import { KEYS as WATCHDOG_KEYS } from "./watchdog.ts";
 
 export interface FenceSettings extends FencePolicy {
@@ -32,13 +32,16 @@ export const KEYS = {
   }),
 };
 
-function parseAgent(text: string, { homeDir }: { homeDir: string }): string {
+function parseAgent(text: string, context: ParseContext): string {
   const agent = parseText(text);
   // An agent with an argument ignores its input, and reboots.
   if (/^-|^[^/]*\s|\s-|=/.test(agent)) {
-    throw new ValueError("must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST");
+    throw invalidValue(
+      undefined,
+      "must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST",
+    );
   }
-  return agent.includes("/") ? resolve(homeDir, agent) : agent;
+  return agent.includes("/") ? parsePath(agent, context) : agent;
 }
 
 export function resolveFencing(

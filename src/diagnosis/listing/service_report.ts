@@ -126,6 +126,7 @@ function configurationOf(
       ...(!isTrusted && { proxyPasswordFile: undefined }),
     },
     state: { ...state, files: undefined },
+    fencing: undefined,
     isReadProtected: false,
     tokenFile: isTrusted ? tokenFile : undefined,
   };

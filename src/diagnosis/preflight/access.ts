@@ -11,6 +11,7 @@ import { findUser, mayEnter, requirePrivileges } from "../../supervisor/launch/c
 import { secretFileWarning } from "../../auth/secret_file.ts";
 import { keytabWarning } from "./zookeeper_secrets.ts";
 import { sharedKeyOf } from "../../zookeeper/access/settings.ts";
+import { deviceFileWarning } from "./fencing.ts";
 
 /**
  * Warns about secrets and ports that are open to others. It is separate from the preflight, whose warnings change the
@@ -32,6 +33,7 @@ export async function checkAccess(
       result: sasl?.jaasFile && keytabWarning(sasl.jaasFile, sasl.context),
     },
     { key: KEYS.zookeeperSecure.name, result: sharedKey && secretFileWarning(sharedKey) },
+    { key: KEYS.fenceAgent.name, result: deviceFileWarning(loaded.configuration) },
     { key: KEYS.tokenFile.name, result: checkWorkerAccess(loaded) },
     { key: KEYS.jobmanagerUser.name, result: isWorker ? undefined : checkCommandUser(loaded) },
   ];

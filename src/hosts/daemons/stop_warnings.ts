@@ -1,3 +1,4 @@
+import { CLAIM_LEFT_MESSAGE } from "../../election/claims.ts";
 import { UNSAVED_MESSAGES } from "../../state/files/unsaved_messages.ts";
 import { KILLED_MESSAGE } from "../../supervisor/command_state.ts";
 import type { DaemonSettings } from "./settings.ts";
@@ -23,6 +24,12 @@ export function printStopWarnings(log: string, { kind, host, output }: DaemonSet
       log.includes(`${KILLED_MESSAGE} unit=`)
         ? `[WARN] A program unit on ${host} did not stop in time and was killed. The log of the master names it.`
         : `[WARN] The command of the ${kind} daemon did not stop within its stop-timeout and was killed.`,
+    );
+  }
+  if (log.includes(CLAIM_LEFT_MESSAGE)) {
+    output.printError(
+      `[WARN] The master on ${host} could not confirm its cleanup, so the next leader may wait for this host, or fence it. ` +
+        `Start that master again, or switch the host off and run masterd fence confirm ${host} --force.`,
     );
   }
   if (log.includes(UNSAVED_MESSAGES.marked)) {

@@ -6,6 +6,7 @@ import type { Operation } from "../installation.ts";
 import { printableLine } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import {
+  requireFenceSupport,
   requireServerSupport,
   requireStopSupport,
   requireUnitSupport,
@@ -140,6 +141,7 @@ export class Deployment implements AsyncDisposable {
       const directory = plan ? this.stagedDir : `versions/${version}`;
       return session.run([
         requireUnitSupport(directory),
+        requireFenceSupport(directory, this.#operation.installation),
         ...programStop ? [requireStopSupport(directory, programStop)] : [],
         requireServerSupport(directory, { ...this.#operation, host }),
       ].join("\n"));

@@ -38,7 +38,8 @@ export async function readManifest(
   { parts, version, signal }: { parts: readonly Part[]; version: string; signal: AbortSignal },
 ): Promise<Manifest> {
   const { directories, files } = await listEntries(sourceDir, { names: parts, signal });
-  const sum = createHash("sha256").update(JSON.stringify([directories, files])).digest("hex");
+  const sum = createHash("sha256").update(JSON.stringify([directories, files.map(withoutSecret)]))
+    .digest("hex");
   const architecture = await architectureOf(`${sourceDir}/masterd`) ??
     await architectureOf(`${sourceDir}/bin/lib/runtime/masterd`);
   return {
@@ -49,6 +50,11 @@ export async function readManifest(
     directories,
     files,
   };
+}
+
+/** All users see the name of a version and its checksums, with which they could test guesses of a password. */
+export function withoutSecret(file: ManifestFile): ManifestFile {
+  return file.path.startsWith("conf/fence/") ? { ...file, size: 0, sha256: "0".repeat(64) } : file;
 }
 
 /** Lists these files and directories of `sourceDir` with all that they contain. */

@@ -12,6 +12,8 @@ find . -mindepth 1 -print0 | sort -z | while IFS= read -r -d '' path; do
   [[ -e $path || -L $path ]] || continue
   [[ -L $path || ! -d $path || ! -d $1/$path ]] || continue
   # The daemons must still be able to read their secrets.
-  [[ $EUID != 0 || ! -O $path || ! -e $1/$path ]] || chown -h "$(stat -c %u "$1/$path")" "$path"
+  model=$1/$path
+  [[ -e $model || $path != ./fence/* ]] || model=$1/fence
+  [[ $EUID != 0 || ! -O $path || ! -e $model ]] || chown -h "$(stat -c %u "$model")" "$path"
   mv -T "$path" "$1/$path"
 done

@@ -1,6 +1,6 @@
 import { OperationError } from "../errors.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { contentsOf, formatSums, isConf, type Manifest } from "./manifest.ts";
+import { contentsOf, formatSums, isConf, type Manifest, withoutSecret } from "./manifest.ts";
 import type { Plan } from "./plan.ts";
 import { explained, forPaths, type ShellSession } from "./shell_session.ts";
 import { type Layout, readLayout, readRecordedSums } from "./survey.ts";
@@ -37,6 +37,9 @@ export async function stageVersion(
 ): Promise<void> {
   const staged = ({ path }: { path: string }) => `${directory}/${path}`;
   const sums = manifest.files.map(({ path, sha256 }) => [path, sha256] as const);
+  const recorded = manifest.files.map(withoutSecret).map(({ path, sha256 }) =>
+    [path, sha256] as const
+  );
   const byMode = Map.groupBy([...manifest.files, ...manifest.directories], ({ mode }) => mode);
   const commands = [
     // Files in conf may contain secrets.
@@ -57,7 +60,13 @@ export async function stageVersion(
     ...[...byMode].map(([mode, entries]) =>
       forPaths(`chmod ${mode.padStart(5, "0")}`, entries.map(staged))
     ),
-    `printf %s ${quoted(formatSums([...sums, ...plan.inheritedSums]))} >${directory}/sha256sums`,
+    // A running master reads these at each use, and may have another user than the login.
+    `if [[ $EUID = 0 && -d conf/fence && -d ${directory}/conf/fence ]]; then`,
+    `  chown -hR --reference=conf/fence ${directory}/conf/fence`,
+    "fi",
+    `printf %s ${
+      quoted(formatSums([...recorded, ...plan.inheritedSums]))
+    } >${directory}/sha256sums`,
     `chmod 644 ${directory}/sha256sums; chmod 755 ${directory}`,
   ];
   await session.run(commands.join("\n"), contentsOf(manifest.sourceDir, plan.send));

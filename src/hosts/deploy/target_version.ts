@@ -8,6 +8,8 @@ import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isDiskCheck, isListed, type Member } from "../../supervisor/units/members.ts";
 import { factsOf } from "../program_units/protection.ts";
+import { SKIP_FENCE_CHECK } from "../../diagnosis/preflight/fencing.ts";
+import { FENCE_REFUSAL } from "../units/downgrade.ts";
 
 interface CheckOptions extends Operation {
   stagedDir: string;
@@ -27,7 +29,13 @@ export async function checkTargetVersion(
   if (progress.kind === "shared") return;
   const checkWith = (directory: string) => {
     const options = properties.flatMap((text) => ["-D", text]);
-    const argv = [`MASTERD_HOME=${homeDir}`, `${directory}/masterd`, "check-config", ...options];
+    const argv = [
+      `${SKIP_FENCE_CHECK}=1`,
+      `MASTERD_HOME=${homeDir}`,
+      `${directory}/masterd`,
+      "check-config",
+      ...options,
+    ];
     return runShell(
       host,
       `${requireInstallation(installation)}; ${inCluster(argv, installation)}`,
@@ -62,6 +70,9 @@ export async function checkTargetVersion(
       `That version lacks ${KEYS.jobmanagerDrbd.name}, so it would never promote the resource. Not even --force installs it.`,
       { exitCode: EXIT_CONFIGURATION },
     );
+  }
+  if (ignored.includes(KEYS.fenceAgent.name)) {
+    throw new OperationError(FENCE_REFUSAL, { exitCode: EXIT_CONFIGURATION });
   }
   const fact = `That version ignores settings that are in use: ${ignored.join(", ")}.`;
   if (isForced) return warn(`[WARN] ${fact}`);

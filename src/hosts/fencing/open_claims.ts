@@ -53,6 +53,13 @@ export function confirm(zk: ZooKeeper, { path }: StoredClaim, signal: AbortSigna
   return patiently((signal) => confirmClaim(zk, path, signal), signal);
 }
 
+/** A master that answers is not stopped, whatever the operator says, and speaks for itself. */
+export async function confirmEarlierTerms(zk: ZooKeeper, cluster: Cluster): Promise<void> {
+  for (const stored of (await readOpenClaims(zk, cluster)).earlier) {
+    if (!await isAnswering(stored.claim, cluster)) await confirm(zk, stored, cluster.signal);
+  }
+}
+
 /** Why nobody should work on this host yet: a leader may switch its power, or waits for its answer. */
 export async function claimProblem(
   zk: ZooKeeper,

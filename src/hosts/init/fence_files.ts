@@ -9,7 +9,6 @@ import { deviceFileOf, FENCE_DIRECTORY } from "../../supervisor/fencing/device_f
 import type { GeneratedFile } from "./generated_files.ts";
 import { type ClusterRequest, hasSetting } from "./plan.ts";
 
-
 const LOGIN = ["username=", "password="];
 const TEMPLATES: Readonly<Record<string, readonly string[]>> = {
   "fence_ipmilan": [

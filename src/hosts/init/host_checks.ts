@@ -123,7 +123,11 @@ function* checkResources(host: InspectedHost): Findings {
     yield error("program-missing", `${program} is missing or not executable`, remedy);
   }
   if (host.missingAgent) {
-    yield error("program-missing", `${host.missingAgent} is missing or not executable`, INSTALL_AGENTS);
+    yield error(
+      "program-missing",
+      `${host.missingAgent} is missing or not executable`,
+      INSTALL_AGENTS,
+    );
   }
   for (const file of host.missingFiles) {
     const remedy = `copy it there, or put it into the directory conf, which is copied to all hosts`;

@@ -116,7 +116,8 @@ export async function hostNeeds(
       // The checks of the configuration cover the files of this host.
       files: masters.some(isHere) && !host.isLocal ? files : [],
       virtualIps: masters.some(isHere) ? configuration.service.virtualIps : [],
-      ...fencing && masters.some(isHere) && { fenceAgent: unlessDeployed(fencing.agent, homeDir)[0] },
+      ...fencing && masters.some(isHere) &&
+        { fenceAgent: unlessDeployed(fencing.agent, homeDir)[0] },
       ...watchdog && masters.some(isHere) &&
         { watchdog: { ...watchdog, masterCount: masters.filter(isHere).length } },
       server: server &&

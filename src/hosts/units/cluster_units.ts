@@ -7,6 +7,7 @@ import { quoted } from "../../base/text/shell_word.ts";
 import { DAEMONS_RUNNING, installOptions, NEEDS_RESTART } from "./install.ts";
 import { findUnits } from "./unit.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { SKIP_FENCE_CHECK } from "../../diagnosis/preflight/fencing.ts";
 
 /** An operation on the units of all hosts. */
 export interface UnitOperation extends Operation {
@@ -18,7 +19,7 @@ export interface UnitOperation extends Operation {
 /** Runs install-units or remove-units on each host. `pending` are the units whose daemons need a restart. */
 async function changeUnits(
   args: readonly string[],
-  operation: UnitOperation,
+  operation: UnitOperation & { skipsDevices?: boolean },
 ): Promise<{ exitCode: number; pending: string[] }> {
   const { listHosts, installation, commandOf = masterdCommand } = operation;
   const calls = new HostCalls(operation);
@@ -36,7 +37,10 @@ async function changeUnits(
   };
   await calls.forEach(hosts, async (host, output) => {
     const name = host.isLocal ? "" : `export MASTERD_DAEMON_HOST=${quoted(host.name)}; `;
-    const script = name + commandOf([...args, "--local"], installation);
+    const skip = operation.skipsDevices || installation.environment[SKIP_FENCE_CHECK]
+      ? `export ${SKIP_FENCE_CHECK}=1; `
+      : "";
+    const script = name + skip + commandOf([...args, "--local"], installation);
     const { failure } = await runShell(host, script, {
       ...operation,
       onLine(line, stream) {
@@ -85,7 +89,8 @@ export async function requireUnits(
 /** If this host has units, new hosts and daemons get them, too. A failure must not prevent their start. */
 export async function completeUnits(operation: UnitOperation): Promise<void> {
   const options = installOptions(await findUnits(operation.installation));
-  if (options && (await changeUnits(["install-units", ...options], operation)).exitCode !== 0) {
+  const lenient = { ...operation, skipsDevices: true };
+  if (options && (await changeUnits(["install-units", ...options], lenient)).exitCode !== 0) {
     operation.output.printError(
       "[WARN] The daemon units of these hosts may be missing or outdated.",
     );

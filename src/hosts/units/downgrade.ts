@@ -36,6 +36,22 @@ export function requireUnitSupport(directory: string): string {
 done`;
 }
 
+export const FENCE_REFUSAL = "That version would take over without fencing. Remove " +
+  "masterd.jobmanager.fence-agent, and run masterd deploy-cluster and masterd rolling-restart first.";
+
+/** A step of a deployment that fails if the host has a fence agent, and the version in `directory` would ignore it. */
+export function requireFenceSupport(
+  directory: string,
+  { confDir }: Pick<Installation, "confDir">,
+): string {
+  const setting = quoted(`^[^#]*fence-agent["' ]*: *["']?[[:alnum:]/.~]`);
+  return `if grep -qsE ${setting} ${quoted(confDir)}/{flink-conf,config}.yaml &&
+  ! ${quoted(directory)}/masterd fence --help &>/dev/null; then
+  echo ${quoted(`[ERROR] ${FENCE_REFUSAL}`)} >&2
+  exit 1
+fi`;
+}
+
 const STOP_REFUSAL = "[ERROR] The program is stopped, and that version would start it. " +
   "Run masterd program start first.";
 

@@ -1,4 +1,5 @@
 import { existsSync } from "node:fs";
+import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { listed } from "../../base/text/phrases.ts";
 import { ifExists } from "../../os/files.ts";
@@ -41,6 +42,7 @@ import {
   prepareServerAccount,
   returnServerData,
 } from "./server_account.ts";
+import { FENCE_DIRECTORY } from "../../supervisor/fencing/device_file.ts";
 
 /** Follows the name of a unit whose daemon runs without it, or with older settings. Callers on other hosts look for it. */
 export const NEEDS_RESTART = "takes effect when its daemon is restarted.";
@@ -261,7 +263,7 @@ async function writeUnits(
       releaseText !==
         ifExists(() => Deno.readTextFileSync(join(systemd.directory, releaseUnitOf(name))))
   );
-  if (changed.length === 0 && !await isKeyOfRoot(setup)) return units;
+  if (changed.length === 0 && !await hasSecretOfRoot(setup)) return units;
   for (const old of installed.filter(hasServerAccount)) {
     if (!changed.some((unit) => unit.name === old.name && !hasServerAccount(unit))) continue;
     if (await isRunning(old)) {
@@ -290,10 +292,16 @@ async function writeUnits(
   return units;
 }
 
-/** Whether root has written a key that the daemons need under another user. */
-async function isKeyOfRoot({ confDir, user }: Setup): Promise<boolean> {
-  const info = await Deno.stat(join(confDir, KEY_FILE)).catch(() => undefined);
-  return user !== "root" && info?.uid === 0;
+/** Whether root has written a secret that the daemons need under another user. */
+async function hasSecretOfRoot({ confDir, user }: Setup): Promise<boolean> {
+  const fence = join(confDir, FENCE_DIRECTORY);
+  const devices = (await readdir(fence).catch(() => [])).map((name) => join(fence, name));
+  const infos = await Promise.all(
+    [join(confDir, KEY_FILE), fence, ...devices].map((path) =>
+      Deno.stat(path).catch(() => undefined)
+    ),
+  );
+  return user !== "root" && infos.some((info) => info?.uid === 0);
 }
 
 /** A setting of the kernel, or a capability of the program's file, can allow low ports. */

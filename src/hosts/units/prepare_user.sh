@@ -12,7 +12,9 @@ as_user() {
 # shellcheck disable=SC2016
 may() { as_user sh -c 'test "$0" "$1"' "$@"; }
 create() { as_user mkdir -p "$1" 2>/dev/null || [[ -e $1 ]] || install -d -o "$user" "$1"; }
-for file in "$conf"/{tokens,zookeeper.pem,flink-conf.yaml}; do
+for file in "$conf"/{tokens,zookeeper.pem,flink-conf.yaml,fence,fence/*}; do
+  # A link could lead to any directory of root.
+  [[ $file != "$conf"/fence/* || ! -L $conf/fence ]] || continue
   [[ ! -O $file ]] || may -r "$file" || chown --no-dereference "$user" "$file" || exit
 done
 # First, because root would own it as the parent of another directory.

@@ -48,7 +48,8 @@ export async function isHolderRunning(
   const body = new Signer(claim, { cluster, peers: { secrets: () => [] } }).question();
   const { maxBytes, timeoutMs } = LIMITS;
   const answer = await abandonAfter(
-    async (signal) => await web.post(readHostPort(claim.participant), HOLDING_PATH, { body, maxBytes, signal }),
+    async (signal) =>
+      await web.post(readHostPort(claim.participant), HOLDING_PATH, { body, maxBytes, signal }),
     { act: "The question", timeoutMs, signal },
   ).catch(() => void signal.throwIfAborted());
   const { holding, error } = fields(answer?.body);

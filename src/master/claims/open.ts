@@ -45,7 +45,12 @@ export function openClaims({ configuration, logger }: MasterOptions, parts: Clai
       peers.configured().filter((participant) =>
         !isSameName(claimedHost({ participant }), claimedHost(member))
       ),
-    openDevice: (host) => openDevice(host, { agent: fencing!.agent, confDir, hosts: peers.configured().map((participant) => claimedHost({ participant })) }),
+    openDevice: (host) =>
+      openDevice(host, {
+        agent: fencing!.agent,
+        confDir,
+        hosts: peers.configured().map((participant) => claimedHost({ participant })),
+      }),
     isSilent: (master, signal) => staysSilent(readHostPort(master), { ms: SILENCE_MS, signal }),
     ask: (claim, signal) => askHolder(claim, { web, cluster, clusterId, peers, signal }),
     askFencing: (master, signal) =>

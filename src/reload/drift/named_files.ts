@@ -24,7 +24,7 @@ const MISSING: FileState = { checksum: "missing" };
 /** Whole words in the name of a file or an option, so that valkey.conf and keycloak.conf are compared. */
 const SECRET_WORD =
   /(?<![a-z])([a-z]*(passw(or)?d|secret|token|credential)|(pg)?pass(phrase)?|pwd|psk|(api|auth|priv)?key(tab|store)?)(s|file)?(?![a-z])/i;
-const SECRET_FILE = /\.(env|pem|crt|p12|pfx|jks)$|netrc$/i;
+const SECRET_FILE = /\.(env|pem|crt|p12|pfx|jks)$|netrc$|^conf\/fence\//i;
 
 /** The paths in `conf` among arguments, also within options and shell commands. */
 export function pathsInConf(words: readonly string[], { confDir, homeDir }: Directories): string[] {

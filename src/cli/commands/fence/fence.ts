@@ -10,7 +10,12 @@ import { nodeAcl } from "../../../coordination/zookeeper_access.ts";
 import { claimedHost } from "../../../election/claims.ts";
 import { electionLayout } from "../../../election/layout.ts";
 import { readMaintenanceState } from "../../../election/maintenance_change.ts";
-import { claimsOf, confirm, isAnswering, readOpenClaims } from "../../../hosts/fencing/open_claims.ts";
+import {
+  claimsOf,
+  confirm,
+  isAnswering,
+  readOpenClaims,
+} from "../../../hosts/fencing/open_claims.ts";
 import { isIPv6 } from "../../../net/ip_address.ts";
 import { toStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -70,8 +75,12 @@ async function confirmOff(zk: ZooKeeper, request: Request): Promise<Result> {
   const { name, configuration: { zookeeper }, context, signal } = request;
   const { all, earlier } = await readOpenClaims(zk, request);
   const claims = claimsOf(name, all);
-  const others = earlier.filter((one) => !claims.includes(one)).map((one) => claimedHost(one.claim));
-  const rest = others.length > 0 ? `; unsettled claims remain for ${listed([...new Set(others)])}` : "";
+  const others = earlier.filter((one) => !claims.includes(one)).map((one) =>
+    claimedHost(one.claim)
+  );
+  const rest = others.length > 0
+    ? `; unsettled claims remain for ${listed([...new Set(others)])}`
+    : "";
   if (claims.length === 0) {
     const problem = await nameProblem(await readMaintenanceState(zk, request), request);
     if (problem !== undefined) return refused(problem + rest);

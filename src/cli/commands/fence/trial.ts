@@ -22,7 +22,7 @@ import { wrongDevice } from "../../../master/claims/power.ts";
 import { staysSilent } from "../../../net/connect.ts";
 import { type FenceDevice, openDevice } from "../../../supervisor/fencing/agent.ts";
 import { errorMessage } from "../../errors.ts";
-import { runOperation } from "../../host_operation.ts";
+import { operationFor } from "../../host_operation.ts";
 import type { Request } from "../maintenance/one_service.ts";
 import { whyNeeded } from "./needed_host.ts";
 
@@ -64,7 +64,11 @@ export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result
   // The agent and SSH can take long enough for a failover.
   const need = await whyNeeded(zk, request);
   if (need !== undefined) return refused(`${name} was not switched off: ${need}`);
-  await recordAction(zk, "fence test", { zookeeper: configuration.zookeeper, detail: name, signal });
+  await recordAction(zk, "fence test", {
+    zookeeper: configuration.zookeeper,
+    detail: name,
+    signal,
+  });
   signal.throwIfAborted();
   printError(`switching ${name} off and on; an interruption takes effect only afterwards`);
   const failure = describeFailure(await cycle(target), target.host);
@@ -81,24 +85,24 @@ export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result
 }
 
 /** A host that sees its own device switched off knows that another machine was hit, maybe the one that runs the test. */
-export async function rescueOtherMachine(name: string, configuration: Configuration): Promise<number> {
+export async function rescueOtherMachine(
+  name: string,
+  configuration: Configuration,
+): Promise<number> {
   const { device } = await findTarget(name, configuration);
   return await undoLateOff(device) === undefined ? EXIT_OK : EXIT_FAILED;
 }
 
-async function startRescue(host: Host, { name, configuration, context }: Request): Promise<void> {
-  await runOperation(context, configuration, async ({ installation, ssh, signal }) => {
-    const command = quoted(masterdCommand(["fence", RESCUE_VERB, name], installation));
-    const { failure } = await runShell(host, `(setsid bash -c ${command} </dev/null &>/dev/null &)`, {
-      ssh: { ...ssh, timeoutMs: SSH_TIMEOUT_MS },
-      signal,
-    });
-    if (failure === undefined) return EXIT_OK;
-    context.printError(
-      `warning: ${name} cannot be reached by SSH; if its device is really that of this host, switch this host on yourself`,
-    );
-    return EXIT_OK;
-  });
+async function startRescue(host: Host, request: Request): Promise<void> {
+  const { name, context } = request;
+  const { installation, ssh, signal } = operationFor(context, request);
+  const command = quoted(masterdCommand(["fence", RESCUE_VERB, name], installation));
+  const script = `(setsid bash -c ${command} </dev/null &>/dev/null &)`;
+  const call = { ssh: { ...ssh, timeoutMs: SSH_TIMEOUT_MS }, signal };
+  if ((await runShell(host, script, call)).failure === undefined) return;
+  context.printError(
+    `warning: ${name} cannot be reached by SSH; if the test switches off this host instead, switch it on yourself`,
+  );
 }
 
 async function findTarget(name: string, configuration: Configuration): Promise<Target> {
@@ -118,7 +122,9 @@ async function whyUntestable(
 ): Promise<string | undefined> {
   // Without its user, because another login on this machine does not count as local.
   const [machine] = await locateHosts([{ host: host.name, sshPort: host.sshPort }]);
-  if (machine!.isLocal) return "it could not switch itself on again; run this command on another host";
+  if (machine!.isLocal) {
+    return "it could not switch itself on again; run this command on another host";
+  }
   if (bootIds.length === 0) return "its master must run, to report the reboot";
   return await device.status(signal)
     .then((power) => power === "off" ? wrongDevice(host.name) : undefined, errorMessage);
@@ -134,7 +140,10 @@ async function cycle({ host, port, device }: Target): Promise<CycleResult> {
   ).finally(() => Deno.removeSignalListener("SIGHUP", ignore));
 }
 
-function describeFailure({ offProblem, hasReacted, onProblem }: CycleResult, { name }: Host): string | undefined {
+function describeFailure(
+  { offProblem, hasReacted, onProblem }: CycleResult,
+  { name }: Host,
+): string | undefined {
   const problem = hasReacted ? wrongDevice(name) : offProblem;
   if (problem === undefined && onProblem === undefined) return undefined;
   const power = onProblem === undefined

@@ -56,7 +56,12 @@ import { counted, listed } from "../../../base/text/phrases.ts";
 import { type Host, listedMasters, type MasterDaemon } from "../../../hosts/host.ts";
 import { parseUnitNames } from "../../../config/values/unit_names.ts";
 import { chooseKey, requireAdmission, securePlan, warnIfOpen } from "./security.ts";
-import { describeFallback, fenceTemplates, requireSuitableAgent, withFallback } from "../../../hosts/init/fence_files.ts";
+import {
+  describeFallback,
+  fenceTemplates,
+  requireSuitableAgent,
+  withFallback,
+} from "../../../hosts/init/fence_files.ts";
 import { FENCE_DIRECTORY } from "../../../supervisor/fencing/device_file.ts";
 
 interface Plan {
@@ -98,11 +103,17 @@ export async function init(context: CommandContext): Promise<number> {
   const asked = { ...request, previous, settings: [...tokens, ...request.settings] };
   const hadWitnesses = await readGenerated(confDir, "witnesses") !== undefined;
   const planFor = (arePhysical: boolean): Plan =>
-    planFiles(arePhysical ? withFallback(asked) : asked, { hasKey: key !== undefined, hadWitnesses });
+    planFiles(arePhysical ? withFallback(asked) : asked, {
+      hasKey: key !== undefined,
+      hadWitnesses,
+    });
   // Until the hosts are inspected, what an earlier call has found out about the same hosts applies.
   let plan = planFor(true);
-  const isRepeated = isGeneratedFrom(await readGenerated(confDir, "masters") ?? "", plan.open.masters) &&
-    [plan.open, plan.bodies].some((files) => isGeneratedFrom(previous ?? "", files["flink-conf.yaml"]));
+  const isRepeated =
+    isGeneratedFrom(await readGenerated(confDir, "masters") ?? "", plan.open.masters) &&
+    [plan.open, plan.bodies].some((files) =>
+      isGeneratedFrom(previous ?? "", files["flink-conf.yaml"])
+    );
   if (!isRepeated) plan = planFor(false);
   if (options.flag("dry-run")) {
     const units = new Map(request.settings).get(KEYS.jobmanagerUnits.name);
@@ -136,7 +147,9 @@ export async function init(context: CommandContext): Promise<number> {
       await requireAdmission(configuration.zookeeper, operation.signal);
     }
     if (inspected) {
-      const ofMasters = inspected.filter(({ host }) => masters.some((one) => one.host.key === host.key));
+      const ofMasters = inspected.filter(({ host }) =>
+        masters.some((one) => one.host.key === host.key)
+      );
       plan = planFor(ofMasters.every(({ virtualization }) => virtualization === "none"));
       const lacksWatchdogChoice = !configuration.watchdog && !options.flag("no-watchdog") &&
         (!fencing || hasSetting(request.settings, KEYS.jobmanagerDrbd));
@@ -146,7 +159,9 @@ export async function init(context: CommandContext): Promise<number> {
         lacksWatchdogChoice,
       });
     }
-    const templates = fencing ? await fenceTemplates(masters.map(({ host }) => host.name), { ...fencing, confDir }) : [];
+    const templates = fencing
+      ? await fenceTemplates(masters.map(({ host }) => host.name), { ...fencing, confDir })
+      : [];
     // The checks can take long enough for somebody to edit a file.
     const changed = [...await compare(), ...tokenFiles, ...templates]
       .filter(({ isKept }) => !isKept);
@@ -174,7 +189,11 @@ export async function init(context: CommandContext): Promise<number> {
       );
     }
     if (fencing) {
-      const { configuration: written } = await readConfiguration({ ...directories, environment: {}, dynamicProperties: [] });
+      const { configuration: written } = await readConfiguration({
+        ...directories,
+        environment: {},
+        dynamicProperties: [],
+      });
       context.print(describeFallback(written));
     }
     reportServers(needs, request, context);

@@ -31,6 +31,7 @@ import {
 } from "./one_service.ts";
 import { checkProgram } from "../../../switchover/program_check.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
+import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 
 const STATUS_LIMIT_MS = 3000;
 
@@ -43,6 +44,14 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
   }
   if (services.length === 0 && obstacles.length === 0) return await unknownHost(zk, request);
   for (const note of skipped) printError(printable(note));
+  for (const service of services) {
+    const claim = await claimProblem(zk, service);
+    if (claim === undefined) continue;
+    return {
+      outcome: "refused",
+      message: `nothing was changed on ${name}: ${service.id}: ${claim}`,
+    };
+  }
   if (options.flag("force")) {
     for (const obstacle of obstacles) printError(printable(`warning: ${obstacle}`));
   } else {

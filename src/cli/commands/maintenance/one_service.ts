@@ -24,6 +24,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
 import { drbdOf } from "../../../config/sections/leader_command.ts";
 import { askStatus, followUnits } from "../../../switchover/target_check.ts";
+import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 
 const SERVER_LIMIT_MS = 3000;
 
@@ -98,7 +99,8 @@ export async function enter(
     reason: request.reason ?? options.text("reason") ?? before?.reason ?? null,
   };
   const isForced = options.flag("force");
-  const problem = isForced ? undefined : await replicaProblem(state, request);
+  const problem = await claimProblem(zk, request) ??
+    (isForced ? undefined : await replicaProblem(state, request));
   if (problem !== undefined) return { kind: "refused", problem, ignoresForce: true };
   const skipsValidation = options.flag("no-validate");
   const isTimeoutExplicit = options.text("timeout") !== undefined;
@@ -166,6 +168,11 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
   if (outcome.kind === "ignored") {
     const message = `${name} is in maintenance, but ${IGNORED}. Stop that master`;
     return { outcome: "not-completed", message };
+  }
+  // A forced switchover can leave one.
+  const claim = await claimProblem(zk, request);
+  if (claim !== undefined) {
+    return { outcome: "not-completed", message: `${name} is in maintenance, but ${claim}` };
   }
   await warnOfQuorum(outcome.state, request);
   return { outcome: "on", message: `${name} is in maintenance; ${leaderText(outcome.state)}` };

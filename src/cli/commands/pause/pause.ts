@@ -22,6 +22,7 @@ import { interruptible } from "../../interruption.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { describePause } from "../../../diagnosis/text.ts";
 import { openZooKeeper } from "../../../coordination/command_session.ts";
+import { confirmEarlierTerms } from "../../../hosts/fencing/open_claims.ts";
 
 const DEFAULT_TIMEOUT_MS = 30_000;
 const NO_FAILOVERS = "there are no failovers to pause";
@@ -78,9 +79,17 @@ export async function resetFailsafe(context: CommandContext): Promise<number> {
   const configuration = requireZooKeeper(await loadFor(context), "there is no failsafe mode");
   return await inSession(configuration, context, async (zk, { layout, signal }) => {
     await recordAction(zk, "reset-failsafe", { zookeeper: configuration.zookeeper, signal });
+    const isForced = context.options.flag("force");
+    if (isForced) {
+      // Before the reset, after which a new term can begin.
+      await asStateError(
+        "confirm the claims",
+        () => confirmEarlierTerms(zk, { configuration, layout, signal }),
+      );
+    }
     const outcome = await asStateError(
       "reset failsafe mode",
-      () => resetRecord(zk, { layout, isForced: context.options.flag("force"), signal }),
+      () => resetRecord(zk, { layout, isForced, signal }),
     );
     if (outcome.kind === "refused") {
       context.printError(

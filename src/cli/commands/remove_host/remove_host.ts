@@ -25,6 +25,7 @@ import { parseHostOperand, runOperation } from "../../host_operation.ts";
 import { warnOfOtherLeaders } from "../maintenance/find_services.ts";
 import { enter, leaderText, type Request } from "../maintenance/one_service.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
+import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 
 /** Removes a host. Each step can be repeated, and a maintenance bars the host until all have succeeded. */
 export async function removeHost(context: CommandContext): Promise<number> {
@@ -55,6 +56,11 @@ export async function removeHost(context: CommandContext): Promise<number> {
       await requireRights({ ...operation, verb: "stop", daemons });
     }
     await inZooKeeper(request, (zk) => bar(zk, request));
+    await inZooKeeper(request, async (zk) => {
+      // A forced switchover can leave one, and nobody could fence a host that is no longer listed.
+      const claim = await claimProblem(zk, request);
+      if (claim !== undefined) throw notCompleted([printable(`For now, ${claim}.`)], removal);
+    });
     const result = await applyRemoval(removal, reachable, operation).catch((error) => {
       throw error instanceof OperationError ? notCompleted([error.message], removal) : error;
     });

@@ -35,6 +35,10 @@ import { Options } from "../../options.ts";
 import { managedServers, startCluster } from "../cluster_control/cluster_control.ts";
 import { settingsFor } from "../daemon_script/daemon_script.ts";
 import { restartPlanFor, rollingRestart } from "../rolling_restart/rolling_restart.ts";
+import { SKIP_FENCE_CHECK } from "../../../diagnosis/preflight/fencing.ts";
+import { checkDevices } from "../../../hosts/fencing/device_checks.ts";
+import { findUnits } from "../../../hosts/units/unit.ts";
+import { interruptible } from "../../interruption.ts";
 
 const WAIT_SECONDS = "120";
 
@@ -89,6 +93,14 @@ async function installHere(options: readonly string[], caller: CommandContext): 
         return EXIT_OK;
       },
     );
+    if (code !== EXIT_OK) return code;
+  }
+  if (configuration.fencing && masters.length > 0 && !context.environment[SKIP_FENCE_CHECK]) {
+    const isFirst = !(await findUnits(settings)).some(({ kind }) => kind === "standalonesession");
+    const code = await interruptible(context, async (signal) => {
+      await checkDevices(configuration, { ...settings, isFirst, signal });
+      return EXIT_OK;
+    });
     if (code !== EXIT_OK) return code;
   }
   const before = await installedVersion(settings);

@@ -180,7 +180,7 @@ function ofMount(
     return `is not mounted when ${saved} is saved and restored; remove that path from masterd.jobmanager.files`;
   }
   if (lacksWatchdogChoice && (/^(?:\/dev\/|[A-Z]+=)/.test(What) || /\bloop\b/.test(Options))) {
-    return "mounts a block device, which a second mount destroys; add --watchdog (without a device, load softdog at each boot: docs/watchdog.md#load-a-driver), or accept that risk with --no-watchdog";
+    return "mounts a block device, which a second mount destroys; add --watchdog (without a device, load softdog at each boot: docs/watchdog.md#load-a-driver), or --fence AGENT except with DRBD, or accept that risk with --no-watchdog";
   }
 }
 
