@@ -23,16 +23,16 @@
     group: masterd
     mode: "{{ ('u=' ~ item[1:4] ~ ',g=r' ~ item[3] ~ ',o=' ~ item[7:10]) | replace('-', '') }}"
   # Each item has the form "-rw------- conf/tokens".
-  loop: "{{ query('lines', 'find -L conf -type f ! -path conf/zookeeper.pem -printf \"%M %p\" -exec echo \";\"') }}"
+  loop: "{{ query('lines', 'find -L conf -type f ! -path conf/zookeeper.pem ! -path \"conf/fence/*\" -printf \"%M %p\" -exec echo \";\"') }}"
   diff: false
 
-- name: Copy the key of ZooKeeper
+- name: Copy the key of ZooKeeper and the files of the fence agent
   ansible.builtin.copy:
     src: "{{ item }}"
     dest: "{{ home }}/{{ item }}"
     owner: masterd
     mode: "0600"
-  loop: "{{ query('lines', 'find -L conf -path conf/zookeeper.pem') }}"
+  loop: "{{ query('lines', 'find -L conf -path conf/zookeeper.pem -o -type f -path \"conf/fence/*\"') }}"
   diff: false
 
 - name: Check the configuration

@@ -330,3 +330,22 @@ for (const name of ["line\nbreak", "back\\slash"]) {
     assert.ok(!await exists(deployment.on("n1")));
   });
 }
+
+Deno.test("deploy-cluster.sh keeps the owner of the fence files, and publishes no checksum of them", async () => {
+  await using deployment = await Deployment.create("n1");
+  await Deno.mkdir(deployment.source.path("conf", "fence"), { mode: 0o700 });
+  await deployment.write("conf/fence/n1", "password=old\n");
+  await deployment.run();
+  const first = await target(deployment.on("n1", "current"));
+  const owner = Deno.uid() || 65534;
+  await Deno.chown(deployment.on("n1", "conf", "fence"), owner, null);
+  await deployment.write("conf/fence/n1", "password=newer\n");
+  assert.equal((await deployment.run()).code, 0);
+  assert.equal(await target(deployment.on("n1", "current")), `${first}.2`);
+  assert.equal((await Deno.stat(deployment.on("n1", "conf", "fence", "n1"))).uid, owner);
+  assert.equal(await modeOf(deployment.on("n1", "previous", "conf", "fence")), "700");
+  assert.match(
+    await readFile(deployment.on("n1", "current", "sha256sums"), "utf8"),
+    /^0+ {2}conf\/fence\/n1$/m,
+  );
+});

@@ -154,3 +154,33 @@ Deno.test("init keeps only its secrets from the user of the daemons under umask 
   const modeOf = (name: string) => Deno.statSync(installation.path("conf", name)).mode! & 0o777;
   assert.deepEqual(["masters", "zoo.cfg", "tokens"].map(modeOf), [0o644, 0o644, 0o600]);
 });
+
+Deno.test("init --fence writes private templates, which check-config wants filled in", async () => {
+  await using installation = await unpacked();
+  const args = [
+    "--skip-checks",
+    "dark1",
+    "dark2",
+    "--fence",
+    "true",
+    "--watchdog",
+    "--command",
+    "true",
+  ];
+  const first = await init(installation, args);
+  assert.equal(first.code, 0, first.errors);
+  assert.match(first.lines.join("\n"), /needs an operator[^]*Fill in the files/);
+  const path = (name: string): string => installation.path("conf", "fence", name);
+  assert.deepEqual(["", "dark1"].map((name) => Deno.statSync(path(name)).mode! & 0o777), [
+    0o700,
+    0o600,
+  ]);
+  await Deno.writeTextFile(path("dark1"), "plug=1\n");
+  assert.match((await init(installation, args)).lines.join("\n"), /is up to date/);
+  const environment = { MASTERD_HOME: installation.home };
+  const { code, errors } = await run(installation.path("masterd"), ["check-config"], {
+    environment,
+  });
+  assert.equal(code, 78);
+  assert.deepEqual(errors.match(/fence\/dark.*no value/g), ["fence/dark2: line 3 has no value"]);
+});

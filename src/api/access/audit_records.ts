@@ -166,6 +166,6 @@ function parseRecord(data: Uint8Array): AuditRecord | undefined {
       typeof entry[1] === "string" && entry[1].length <= MAX_DETAIL
     );
   const { id, action, by, from, forwardedFor, requestedAt, detail } = Object.fromEntries(texts);
-  if (!id || !by || !from || !requestedAt || !action?.match(/^[a-z ]{1,40}$/)) return undefined;
+  if (!id || !by || !from || !requestedAt || !action?.match(/^[a-z -]{1,40}$/)) return undefined;
   return { id, action, by, from, forwardedFor, requestedAt, detail };
 }

@@ -1,4 +1,4 @@
-import { invalidValue } from "../../base/config_error.ts";
+import { ConfigError } from "../../base/config_error.ts";
 import type { FencePolicy } from "../../supervisor/fencing/rule.ts";
 import { defineKey, type ParseContext } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
@@ -36,10 +36,10 @@ function parseAgent(text: string, context: ParseContext): string {
   const agent = parseText(text);
   // An agent with an argument ignores its input, and reboots.
   if (/^-|^[^/]*\s|\s-|=/.test(agent)) {
-    throw invalidValue(
-      undefined,
-      "must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST",
-    );
+    throw new ConfigError([{
+      message:
+        "must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST",
+    }]);
   }
   return agent.includes("/") ? parsePath(agent, context) : agent;
 }

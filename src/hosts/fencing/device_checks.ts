@@ -1,5 +1,4 @@
 /** The test of the fence devices by install-units. It switches nothing. */
-import { abortAfter } from "../../base/async/abortable.ts";
 import { describeError } from "../../base/log/logger.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { isDeviceFileDenied } from "../../diagnosis/preflight/fencing.ts";
@@ -11,8 +10,6 @@ import { OperationError } from "../errors.ts";
 import { listedMasters } from "../host.ts";
 import { isOwnHost } from "../units/needs.ts";
 
-/** Longer than an agent waits for an unreachable device, and shorter than the call from another host. */
-const LIMIT_MS = 40_000;
 const SILENCE_MS = 1000;
 
 /** Asks the devices of the other masters, which need not run. A failure is an error only if `isFirst`. */
@@ -30,12 +27,12 @@ export async function checkDevices(
     ) => [host.name, port]),
   );
   const errors = await Promise.all([...others].map(async ([host, port]) => {
-    const problem = await abortAfter(async (signal) => {
+    const problem = await Promise.try(async () => {
       const device = await openDevice(host, { ...fencing!, confDir, hosts });
       const isWrong = await device.status(signal) === "off" &&
         !await staysSilent({ host, port }, { ms: SILENCE_MS, signal });
       return isWrong ? wrongDevice(host) : undefined;
-    }, { act: "The test", timeoutMs: LIMIT_MS, signal }).catch(describeError);
+    }).catch(describeError);
     signal.throwIfAborted();
     if (problem === undefined) return [];
     const fact = `The fence device of ${host} fails its test: ${problem}.`;
