@@ -1,8 +1,9 @@
+import { ConfigError } from "../../base/config_error.ts";
 import type { FencePolicy } from "../../supervisor/fencing/rule.ts";
-import { defineKey } from "../key.ts";
+import { defineKey, type ParseContext } from "../key.ts";
 import type { SettingResolver } from "../setting_resolver.ts";
 import { parseDuration } from "../values/duration.ts";
-import { oneOf, parseText } from "../values/plain_values.ts";
+import { oneOf, parsePath, parseText } from "../values/plain_values.ts";
 import { KEYS as WATCHDOG_KEYS } from "./watchdog.ts";
 
 export interface FenceSettings extends FencePolicy {
@@ -11,7 +12,7 @@ export interface FenceSettings extends FencePolicy {
 
 /** Fencing by the next leader. */
 export const KEYS = {
-  fenceAgent: defineKey("masterd.jobmanager.fence-agent", parseText, {
+  fenceAgent: defineKey("masterd.jobmanager.fence-agent", parseAgent, {
     description:
       "Fence agent, such as fence_ipmilan, with which a new leader switches off a host that may still hold the service. conf/fence/HOST has its options.",
   }),
@@ -30,6 +31,18 @@ export const KEYS = {
       "With watchdog, a leader whose fence agent fails relies on the watchdog of a silent host. Only for physical hosts.",
   }),
 };
+
+function parseAgent(text: string, context: ParseContext): string {
+  const agent = parseText(text);
+  // An agent with an argument ignores its input, and reboots.
+  if (/^-|^[^/]*\s|\s-|=/.test(agent)) {
+    throw new ConfigError([{
+      message:
+        "must be only a program, such as fence_ipmilan; write its options into conf/fence/HOST",
+    }]);
+  }
+  return agent.includes("/") ? parsePath(agent, context) : agent;
+}
 
 export function resolveFencing(
   resolver: SettingResolver,
