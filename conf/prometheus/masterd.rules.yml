@@ -130,6 +130,26 @@ groups:
           description: "`masterd doctor` names the master and the cause. See docs/reference/findings.md#{{ $labels.name }}"
           runbook_url: *finding_entry
 
+      - alert: MasterdFenced
+        expr: |
+          sum by (job, cluster, event) (increase(masterd_fence_events_total{event=~"off|on-failed|watchdog"}[15m])) > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "A former leader of {{ $labels.cluster }} had to be fenced: {{ $labels.event }}"
+          description: "`masterd history` names the host. Check that it is back. See docs/reference/findings.md#host-down"
+
+      # The range covers the moments between two turns.
+      - alert: MasterdFenceFailed
+        expr: |
+          max by (job, cluster, name) (max_over_time(masterd_finding{name="fence-failed"}[30s]))
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.cluster }} cannot fence its former leader, and starts nothing"
+          description: "`masterd doctor` names the host and the cause. See docs/reference/findings.md#{{ $labels.name }}"
+          runbook_url: *finding_entry
+
       - alert: MasterdCommandGivenUp
         expr: masterd_command_state{state="cooling-down"} == 1
         labels:

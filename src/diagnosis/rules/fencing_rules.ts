@@ -20,8 +20,6 @@ const TOLERATED = { severity: "warning", isTolerated: true, isLong: true } as co
 
 const FALSE_CONFIRMATION =
   "Never confirm a host that is only paused or cut off: two copies would run";
-const TEST_DEVICE =
-  "To test a device, run `(cat conf/fence/HOST; echo; echo action=status) | AGENT` on that master";
 
 export const FENCING_OUTAGE_RULES: readonly Rule[] = [
   rule({
@@ -31,7 +29,8 @@ export const FENCING_OUTAGE_RULES: readonly Rule[] = [
     sentence: ({ host, cause }) =>
       `Fencing of ${host} fails, so nothing starts (${cause}). Repair the device or conf/fence/${host}, ` +
       `or let the master there run and clean up; or ${confirmation(host)}`,
-    advice: () => `The masters keep trying. ${TEST_DEVICE}. ${FALSE_CONFIRMATION}`,
+    advice: () =>
+      `The masters keep trying, and each reads its own copy of that file for each attempt. ${FALSE_CONFIRMATION}`,
     explains: [...OF_WAITING, "fence-pending", "fence-device-unusable"],
   }),
   rule({
@@ -91,7 +90,7 @@ export const FENCE_DEVICE_UNUSABLE: Rule = rule({
       })`
     ).sort().join("; "),
   advice: () =>
-    `Repair the device, or correct its file on all masters; they test it again each minute. ${TEST_DEVICE}`,
+    "Repair the device, or correct its file in conf/fence on all masters; they test it again each minute",
 });
 
 export const FENCING_WARNING_RULES: readonly Rule[] = [

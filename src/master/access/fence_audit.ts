@@ -1,8 +1,9 @@
 /** Writes each fencing to the audit log and the journal. */
 import { monotonicNow } from "../../base/clock.ts";
 import { describeFenceEvent, type FenceEvent } from "../../supervisor/fencing/status.ts";
-import type { MasterObserver } from "../master_observer.ts";
+import type { FollowedValues, MasterObserver } from "../master_observer.ts";
 import type { AuditLog } from "./audit_log.ts";
+import { aborted } from "../../base/async/abortable.ts";
 
 /** An agent can fail every few seconds for hours, and must not push other records out of the journal. */
 const REPEAT_MS = 3_600_000;
@@ -16,6 +17,10 @@ export class FenceAudit implements MasterObserver {
   constructor(audit: Pick<AuditLog, "record">, master: () => string) {
     this.#audit = audit;
     this.#master = master;
+  }
+
+  follow(_: FollowedValues, signal: AbortSignal): Promise<void> {
+    return aborted(signal);
   }
 
   fenced(event: FenceEvent, now: number = monotonicNow()): void {

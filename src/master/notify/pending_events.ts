@@ -55,6 +55,7 @@ export function isOutdated(
     case "verdict":
       return event.finding !== verdict.name ||
         event.severity !== (verdict.isPlanned ? "info" : verdict.severity);
+    case "fence":
     case "test":
       return false;
   }

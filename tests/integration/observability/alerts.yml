@@ -25,6 +25,22 @@ tests:
               description: "`masterd doctor` says what to do. See docs/reference/findings.md#paused"
               runbook_url: http://a2:8081/findings/paused
 
+  - name: a fence agent fails, and then works
+    interval: 15s
+    input_series:
+      - { series: 'up{job="masterd",cluster="a",instance="a2:8081"}', values: "1x20" }
+      - series: 'masterd_finding{job="masterd",cluster="a",name="fence-failed",severity="critical"}'
+        values: 1x4 stale
+      - series: 'masterd_fence_events_total{job="masterd",cluster="a",event="off"}'
+        values: 0x4 1x10
+    promql_expr_test:
+      - expr: count by (alertname) (ALERTS{alertname=~"MasterdFence.*"})
+        eval_time: 1m
+        exp_samples: [{ labels: '{alertname="MasterdFenceFailed"}', value: 1 }]
+      - expr: count by (alertname) (ALERTS{alertname=~"MasterdFence.*"})
+        eval_time: 3m
+        exp_samples: [{ labels: '{alertname="MasterdFenced"}', value: 1 }]
+
   - name: lasting problems of Flink, but not the restart of a job in a failover
     interval: 15s
     input_series:

@@ -167,6 +167,16 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
     ],
   },
   {
+    finding: "fencing-incomplete",
+    isSlow: true,
+    cause: async (service) => {
+      await service.sh("umask 077; mkdir conf/fence; echo plug=1 >conf/fence/localhost");
+      await service.set("masterd.jobmanager.fence-agent", "/bin/true");
+    },
+    follow: ["masterd rolling-restart"],
+    afterwards: (service) => service.revert("rm -r conf/fence; masterd rolling-restart"),
+  },
+  {
     finding: "failsafe-off",
     cause: async (service) => {
       const zk = await service.connect();

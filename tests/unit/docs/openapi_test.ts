@@ -29,6 +29,7 @@ import {
   references,
   resolved,
 } from "../../support/http/openapi.ts";
+import { holdingRoutes } from "../../../src/master/claims/holder_calls.ts";
 
 const STATUS: NodeStatus = {
   ...EXAMPLE,
@@ -123,6 +124,7 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   }),
   metricsRoutes: metricsRoutes(() => Promise.resolve({ contentType: "text/plain", text: "" })),
   failsafeRoutes: failsafeRoutes(),
+  holdingRoutes: holdingRoutes({}),
   takeoverRoutes: takeoverRoutes(),
   findingRoutes: findingRoutes(),
   openapiRoutes: openapiRoutes(),
