@@ -183,7 +183,7 @@ function nextStep(wait: ClaimWait, { election }: ClusterSnapshot): string {
     `To continue sooner, ${confirmation(host)}`;
 }
 
-function confirmation(host: string, machine = "that host"): string {
+function confirmation(host: string, machine = "the host"): string {
   return `make sure that ${machine} is off, and run \`masterd fence confirm ${
     quoted(host)
   } --force\`, ` +

@@ -20,7 +20,7 @@ export const DISK_HELD: Rule = rule({
   sentence: ({ name, status: { awaitedDisks: disks = [] } }, snapshot) => {
     const isAbsent = isHolderAbsent(snapshot);
     const facts = disks.map(({ master, device, unit }) =>
-      `${master} ${isAbsent ? "has not confirmed the release of" : "still has"} ${device} (${unit})`
+      `${master} still has ${device} (${unit})${isAbsent ? ", by its last report" : ""}`
     );
     const commands = new Set(
       disks.map(({ device }) => `\`umount --all-targets ${quoted(device)}\``),

@@ -80,7 +80,7 @@ Deno.test("a disk whose master does not run needs that master", () => {
   const [finding] = diagnose(
     afterLoss([{ ...waits({ for: "disk" }), awaitedDisks, fencing: undefined }]),
   );
-  assert.match(finding!.sentence, /has not confirmed the release.*start the master there/);
+  assert.match(finding!.sentence, /by its last report.*start the master there/);
 });
 
 Deno.test("a failed cleanup is reported although no master answers", () => {
