@@ -53,6 +53,7 @@ import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" wi
 import DOCS_INTERNALS_DEVELOPMENT_MD from "../../docs/internals/development.md" with { type: "text" };
 import DOCS_INTERNALS_DRBD_MD from "../../docs/internals/drbd.md" with { type: "text" };
 import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
+import DOCS_INTERNALS_FENCING_MD from "../../docs/internals/fencing.md" with { type: "text" };
 import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
 import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
 import DOCS_INTERNALS_SUPERVISION_MD from "../../docs/internals/supervision.md" with { type: "text" };
@@ -204,6 +205,7 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "docs/internals/development.md": DOCS_INTERNALS_DEVELOPMENT_MD,
   "docs/internals/drbd.md": DOCS_INTERNALS_DRBD_MD,
   "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
+  "docs/internals/fencing.md": DOCS_INTERNALS_FENCING_MD,
   "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
   "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
   "docs/internals/supervision.md": DOCS_INTERNALS_SUPERVISION_MD,

@@ -91,6 +91,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "program": { refusal: OWN_ELECTION },
   "resume": { refusal: OWN_ELECTION },
   "takeover": { refusal: OWN_ELECTION },
+  "fence": { refusal: OWN_ELECTION },
   "reset-failsafe": { refusal: OWN_ELECTION },
   "reload": { refusal: "Flink reads its configuration only at its start" },
   "init": { refusal: OWN_FILES },
