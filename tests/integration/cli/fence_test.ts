@@ -35,7 +35,8 @@ Deno.test("an operator settles claims without a leader, unless their master answ
     line: string,
     expected: { code: number; open: number },
   ): Promise<string> => {
-    const result = await home.run(...line.split(" "));
+    const [command, ...args] = line.split(" ");
+    const result = await home.run(command!, ...args);
     const open =
       (await readClaims(zk, claims, { signal })).filter((one) => !one.claim.settledBy).length;
     assert.deepEqual({ code: result.code, open }, expected, JSON.stringify(result));
