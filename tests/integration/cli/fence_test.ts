@@ -35,8 +35,7 @@ Deno.test("an operator settles claims without a leader, unless their master answ
     line: string,
     expected: { code: number; open: number },
   ): Promise<string> => {
-    const [command, ...args] = line.split(" ");
-    const result = await home.run(command!, ...args);
+    const result = await home.run(line.split(" "));
     const open =
       (await readClaims(zk, claims, { signal })).filter((one) => !one.claim.settledBy).length;
     assert.deepEqual({ code: result.code, open }, expected, JSON.stringify(result));
