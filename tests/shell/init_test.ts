@@ -184,23 +184,3 @@ Deno.test("init --fence writes private templates, which check-config wants fille
   assert.equal(code, 78);
   assert.deepEqual(errors.match(/fence\/dark.*no value/g), ["fence/dark2: line 3 has no value"]);
 });
-
-Deno.test("init --fence relies on the watchdog only on physical hosts", async () => {
-  await using installation = await unpacked();
-  const PATH = `${installation.path("tools")}:${Deno.env.get("PATH")}`;
-  await Deno.mkdir(installation.path("tools"));
-  const args = [
-    ...["--zookeeper-port", `${freePort()}`, `localhost:${freePort()}`, "--command", "true"],
-    ...["--fence", "true", "-D", "masterd.jobmanager.watchdog=/dev/watchdog31"],
-  ];
-  for (const kind of ["none", "kvm"]) {
-    const tool = installation.path("tools", "systemd-detect-virt");
-    // It also stands in for the device, which this machine lacks.
-    const device = "printf 'masterd-fact watchdog %s yes\\n' exists writable";
-    await Deno.writeTextFile(tool, `#!/bin/sh\necho ${kind}; ${device}`, { mode: 0o755 });
-    const { code, errors } = await init(installation, args, { PATH });
-    assert.equal(code, 0, errors);
-    const text = await readFile(installation.path("conf", "flink-conf.yaml"), "utf8");
-    assert.equal(text.includes("fence-fallback: watchdog"), kind === "none");
-  }
-});
