@@ -23,12 +23,17 @@ create_network() {
   ssh-keygen -q -t ed25519 -N '' -f "${hosts_dir}/key"
 }
 
-# A fresh host on which root and the user ann can log in to the others.
-create_host() { # N
-  local base="${hosts_dir}/$1" root="${hosts_dir}/$1/root" home package layers=
+mount_root() { # N
+  local base="${hosts_dir}/$1" package layers=
   for package in ${EXTRA_PACKAGE:-}; do layers+="${IMAGE}-${package}:"; done
   mkdir -p "${base}"/{upper,work,root}
-  mount -t overlay -o "lowerdir=${layers}${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${root}"
+  mount -t overlay -o "lowerdir=${layers}${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${base}/root"
+}
+
+# A fresh host on which root and the user ann can log in to the others.
+create_host() { # N
+  local root="${hosts_dir}/$1/root" home
+  mount_root "$1"
   echo "host$(($1 % 10))" >"${root}/etc/hostname"
   tr -d - </proc/sys/kernel/random/uuid >"${root}/etc/machine-id"
   { echo 127.0.0.1 localhost && printf '10.77.0.%s host%s\n' 1 1 2 2 3 3 4 4; } >"${root}/etc/hosts"
@@ -49,18 +54,37 @@ boot() { # N...
   for n; do
     host=$((n % 10))
     [[ -d "${hosts_dir}/${n}" ]] || create_host "${n}"
-    mkdir -p "${cgroups}/${n}"
     ip netns add "host${n}"
     ip link add "port${n}" master switch up type veth peer eth0 address "02:00:00:00:00:0${host}" netns "host${n}"
     ip -n "host${n}" address add "10.77.0.${host}/24" dev eth0
     ip -n "host${n}" link set eth0 up
-    (echo "${BASHPID}" >"${cgroups}/${n}/cgroup.procs" &&
-      echo "${BASHPID}" >"${cpu_groups[n]:-${cgroups}/${n}}/cgroup.procs" && exec nsenter "--net=/run/netns/host${n}" \
-      unshare --pid --fork --kill-child --mount --uts --ipc --cgroup \
-      tests/packages/boot.sh "${hosts_dir}/${n}/root" multi-user.target) &>"${hosts_dir}/${n}/console" &
-    machines[n]=$!
+    start_machine "${n}"
   done
   for n; do wait_for 120 on "ann@${n}" true &>/dev/null; done
+}
+
+# The PID is also in a file, because a management controller switches the machine from another process.
+start_machine() { # N
+  local n="$1"
+  mkdir -p "${cgroups}/${n}"
+  (echo "${BASHPID}" >"${cgroups}/${n}/cgroup.procs" &&
+    echo "${BASHPID}" >"${cpu_groups[n]:-${cgroups}/${n}}/cgroup.procs" && exec nsenter "--net=/run/netns/host${n}" \
+    unshare --pid --fork --kill-child --mount --uts --ipc --cgroup \
+    tests/packages/boot.sh "${hosts_dir}/${n}/root" multi-user.target) &>"${hosts_dir}/${n}/console" &
+  machines[n]=$!
+  echo $! >"${hosts_dir}/${n}/pid"
+  disown $!
+}
+
+has_power() { [[ -e "${hosts_dir}/$1/pid" ]]; }
+
+kill_machine() { ! has_power "$1" || kill -KILL "$(<"${hosts_dir}/$1/pid")" 2>/dev/null || true; }
+
+await_machine_end() { # N
+  has_power "$1" || return 0
+  wait_for 60 find "${cgroups}/$1" -type d -delete 2>/dev/null
+  [[ -z "${cpu_groups[$1]:-}" ]] || wait_for 60 find "${cpu_groups[$1]}" -mindepth 1 -type d -delete 2>/dev/null
+  rm "${hosts_dir}/$1/pid"
 }
 
 on() { # [USER@]N COMMAND...
@@ -73,11 +97,10 @@ on() { # [USER@]N COMMAND...
 power_off() { # N...
   local n
   for n; do ip link delete "port${n}"; done
-  for n; do { kill -KILL "${machines[n]}" && wait "${machines[n]}"; } 2>/dev/null || true; done
+  for n; do kill_machine "${n}"; done
   for n; do
     unset 'machines[n]'
-    wait_for 60 find "${cgroups}/${n}" -type d -delete 2>/dev/null
-    [[ -z "${cpu_groups[n]:-}" ]] || wait_for 60 find "${cpu_groups[n]}" -mindepth 1 -type d -delete 2>/dev/null
+    await_machine_end "${n}"
     ip netns delete "host${n}"
   done
 }

@@ -18,21 +18,26 @@ build_image() {
   mv "${IMAGE}.new" "${IMAGE}"
 }
 
-# Runs apt-get in a new directory, with the sources and the installed packages of the image.
+# Runs apt-get in a directory, with the sources and the installed packages of the image.
 image_apt() { # DIRECTORY ARGUMENT...
-  local options=(-qq -o "Dir::State::status=${IMAGE}/var/lib/dpkg/status" -o "Dir::State::lists=$1/lists"
+  local options=(-qq -o APT::Sandbox::User=root -o "Dir::State::status=${IMAGE}/var/lib/dpkg/status" -o "Dir::State::lists=$1/lists"
     -o "Dir::Cache=$1" -o "Dir::Cache::archives=$1/archives"
     -o "Dir::Etc::sourcelist=${IMAGE}/etc/apt/sources.list" -o Dir::Etc::sourceparts=-)
-  rm -rf "$1"
-  mkdir -p "$1"/{lists,archives}/partial
-  apt-get "${options[@]}" update
+  [[ -d "$1" ]] || { mkdir -p "$1"/{lists,archives}/partial && apt-get "${options[@]}" update; }
   env -C "$1" apt-get "${options[@]}" "${@:2}"
 }
 
 # The packages are only unpacked, so none of their services starts.
 build_layer() { # PACKAGE
-  local work="${IMAGE}-$1.new" archive
-  image_apt "${work}" install --download-only --no-install-recommends "$1"
+  local work="${IMAGE}-$1.new" archive packages=("$1")
+  # That package depends on the clients of several clouds. These suffice for fence_ipmilan and fence_virsh.
+  case "$1 ${DEBIAN_SUITE}" in
+    'fence-agents bookworm') packages=(ipmitool python3-pexpect python3-pycurl) ;;
+    'fence-agents '*) packages=(ipmitool fence-agents-ipmilan fence-agents-virsh) ;;
+  esac
+  rm -rf "${work}"
+  image_apt "${work}" install --download-only --no-install-recommends "${packages[@]}"
+  [[ "$1" != fence-agents ]] || { image_apt "${work}" download "$1" && mv "${work}"/*.deb "${work}/archives"; }
   mkdir -p "${work}"/root/usr/{bin,sbin,lib}
   ln -s usr/{bin,sbin,lib} "${work}/root"
   for archive in "${work}"/archives/*.deb; do
@@ -48,6 +53,7 @@ exec 9>"${IMAGE}.lock"
 flock 9
 [[ -e "${IMAGE}" ]] || build_image
 if [[ "${1:-}" == --download ]]; then
+  rm -rf ".cache/$2"
   image_apt "${PWD}/.cache/$2" download "${@:3}"
   exit
 fi
