@@ -2,11 +2,14 @@
 # A part of cluster.sh: units and a disk in difficult situations. CASES selects files of unit_cases/cases, such as `moves`,
 # or their functions `case_NAME` by NAME. No case may leave two hosts with a part of the group at any moment.
 # Raise FAILOVER_MS on a busy machine. WITHOUT_MEMBERS is the tarball of 0.4.0, from which a case upgrades.
+# With FENCED=1, the cases of `full_group` have fencing, and so share their cluster with those of the file `fencing`.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
+# shellcheck source=tests/packages/fenced_hosts.sh
+source tests/packages/fenced_hosts.sh
 # shellcheck source=tests/packages/unit_cases/machines.sh
 source tests/packages/unit_cases/machines.sh
 # shellcheck source=tests/packages/unit_cases/operator.sh
@@ -40,6 +43,7 @@ main() {
     "case_${name}"
     is_healthy
     was_never_doubled
+    [[ -z "${controllers}" ]] || orders_are ''
     echo "ok: ${name}, after ${SECONDS} s"
   done
 }

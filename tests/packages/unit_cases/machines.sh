@@ -13,6 +13,7 @@ create_machines() {
     add_disk "${n}"
     add_units "${hosts_dir}/${n}/root"
   done
+  [[ "${EXTRA_PACKAGE}" != *fence-agents* ]] || add_controllers 1 2
   boot 1 2 3
   tests/packages/observer.pl "${cgroups}" --disk "1=${disks[1]}" --disk "2=${disks[2]}" \
     db app scheduler container web job nginx redis-server mariadb >"${hosts_dir}/active" &
@@ -45,6 +46,7 @@ add_units() { # ROOT
 }
 
 remove_machines() {
+  stop_controllers
   [[ -z "${observer}" ]] || kill "${observer}" || true
   # The kernel detaches a mounted device when its last user has gone.
   ((${#disks[@]} == 0)) || losetup --detach "${disks[@]}" || true

@@ -33,8 +33,12 @@ cluster() { # OPTION_OF_INIT...
 }
 
 set_up() { # OPTION_OF_INIT...
-  run "./masterd init host1 host2 --witness host3 --no-watchdog --virtual-ip ${ADDRESS}/24 \
+  local address="--virtual-ip ${ADDRESS}/24" fencing=
+  [[ "$*" != *--virtual-ip* ]] || address=
+  [[ "$*" != *--fence* ]] || fencing="$(fence_files 1 2); ./masterd deploy-cluster"
+  run "./masterd init host1 host2 --witness host3 --no-watchdog ${address} \
     --failover-time ${FAILOVER_MS:-15000}ms --property=masterd.jobmanager.{after-stop-timeout=5s,stable-after=2s} ${*@Q}
+    ${fencing}
     ./masterd install-units"
   cp "${OUTPUT}" "${SETUP}"
   installed="$*"
@@ -51,7 +55,9 @@ uninstall() {
 
 plain_group() { cluster --unit={srv-data.mount,db,app} --ready http://localhost:7000/; }
 # The port of the health check belongs to a socket that is not listed.
-full_group() { cluster --secure --unit={srv-files.mount,volume,srv-data.mount,db,job.timer,app,web} --ready http://localhost:7001/; }
+full_group() {
+  cluster --secure ${FENCED:+--fence fence_ipmilan} --unit={srv-files.mount,volume,srv-data.mount,db,job.timer,app,web} --ready http://localhost:7001/
+}
 
 # A process of host1 outside the units, such as the shell of an operator. WorkingDirectory= would make it depend on a mount.
 start_stranger() { # DIRECTORY [ARGUMENT_OF_SYSTEMD_RUN...]

@@ -81,3 +81,36 @@ case_busy_bind_mount_of_root() {
 }
 
 logged_kills() { on 1 "sed -n '/killed a process/p' /opt/masterd/log/*"; }
+
+# The cleanup knows that it has failed, but no master on that host can say so.
+case_failed_release_without_master() {
+  local drop_in=/run/systemd/system/masterd-.service.d/late.conf
+  cluster --unit={srv-data.mount,db,app} --ready http://localhost:7000/ -D masterd.jobmanager.force-unmount=false
+  start_stranger /srv/data
+  printf '%s\n' '[Service]' 'ExecStartPre=sh -c "while test -e /test/late; do sleep 1; done"' |
+    on 1 "install -D -m 644 /dev/stdin ${drop_in} && touch /test/late && systemctl daemon-reload"
+  crash_master 1
+  wait_for 75 grep -qs 'a former leader may still hold' "${hosts_dir}"/2/root/opt/masterd/log/*.log
+  # Longer than the wait for a silent host.
+  not wait_for 20 has_disk 2
+  has_disk 1
+  on 1 "systemctl stop stranger && rm /test/late ${drop_in} && systemctl daemon-reload"
+  moves_to 2
+}
+
+# A leader that serves nobody must not stay for a shell. The masters still reach each other.
+case_shell_in_mount_without_clients() {
+  local n
+  ip link add clients up type bridge
+  for n in 1 2; do
+    ip link add "client${n}" master clients up type veth peer eth1 netns "host${n}"
+    printf '%s\n' "address add 10.78.0.${n}/24 dev eth1" 'link set eth1 up' | ip -n "host${n}" -batch -
+  done
+  cluster --unit={srv-data.mount,db,app} --ready http://localhost:7000/ --virtual-ip 10.78.0.100/24
+  start_stranger /srv/data
+  ip link set client1 down
+  wait_for 90 on 2 curl -fs -m 2 -o /dev/null http://10.78.0.100:7000/
+  is_only_active 2
+  not runs 1 stranger
+  ip link set client1 up
+}
