@@ -9,6 +9,7 @@ readonly IMAGE="${PWD}/.cache/vm-${DEBIAN_SUITE}"
 readonly PACKAGES=(
   systemd-sysv udev dbus kmod mount busybox-static openssh-server iproute2 procps
   ipmitool                            # for ipmi.sh
+  fence-agents                        # for fencing.sh
   e2fsprogs lvm2 nfs-kernel-server    # for nfs.sh
   drbd-utils postgresql               # for drbd.sh
   certbot wireguard-tools podman crun # for unit_kinds.sh
