@@ -7,6 +7,8 @@ set -Eeuo pipefail
 source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
+# shellcheck source=tests/packages/fenced_hosts.sh
+source tests/packages/fenced_hosts.sh
 # shellcheck source=tests/packages/random_faults/machines.sh
 source tests/packages/random_faults/machines.sh
 export SEED="${SEED:-${SRANDOM}}"
@@ -19,6 +21,7 @@ finish() {
   trap - ERR
   set +e
   [[ -z "${driver}" ]] || kill "${driver}" 2>/dev/null
+  stop_controllers
   switch_off "${!machines[@]}"
   keep_logs "${results}"
   remove_disks

@@ -5,7 +5,14 @@ import { FAULT_STEPS } from "./faults.ts";
 import { switchOver } from "./operations.ts";
 import { describeStep, possibleRepairs, type Step, STEPS } from "./plan.ts";
 import { timeOfDay } from "./record.ts";
-import { type Condition, conditionsAfter, hasQuorum, isMasterUp } from "./situation.ts";
+import {
+  canServe,
+  type Condition,
+  conditionsAfter,
+  hasQuorum,
+  hostsUp,
+  isMasterUp,
+} from "./situation.ts";
 
 /** The leader removes a member this long after the end of its session. */
 const MEMBER_REMOVAL_MS = 30_000;
@@ -38,6 +45,7 @@ export class Course {
     if (step.pause === "long") await expectService(cluster);
     await sleep(step.pause === "long" ? expiryMs + MEMBER_REMOVAL_MS + 2000 : expiryMs);
     await expectService(cluster);
+    await this.#awaitFencedHosts();
     if (!step.isUnattended) await tryPromise(cluster, this.#harmedAt);
   }
 
@@ -103,6 +111,15 @@ export class Course {
       if (name !== "switchover") this.#harmedAt = Date.now();
     }
     this.#hold(after);
+  }
+
+  /** The plan counts on these hosts. */
+  async #awaitFencedHosts(): Promise<void> {
+    const cluster = this.#cluster;
+    const areBack = (): boolean =>
+      !hostsUp(cluster).some((host) => cluster.machines.isFenced(host));
+    if (areBack() || !canServe(cluster)) return;
+    await cluster.expect("the power of a fenced host", cluster.limits.serviceMs, areBack);
   }
 
   async #awaitOperations(): Promise<void> {

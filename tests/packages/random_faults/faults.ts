@@ -157,9 +157,14 @@ async function awaitOtherServers(cluster: Cluster, host: number): Promise<void> 
 
 async function replace(cluster: Cluster, host: number): Promise<void> {
   await awaitOtherServers(cluster, host);
+  const options = { host: host === 1 ? 2 : 1 };
+  if (cluster.setup.hasFencing) {
+    // The new machine gets the address of the controller, so nobody could fence the old one afterwards.
+    if (!has(cluster, ["power_off"], host)) await cluster.machines.call("switch_off", host);
+    await cluster.insist(`./masterd fence confirm host${host} --force`, options);
+  }
   await cluster.machines.retire(host);
   await addMachine(cluster, host);
-  const options = { host: host === 1 ? 2 : 1 };
   await cluster.insist("bin/deploy-cluster.sh", options);
   await cluster.insist(`./masterd maintenance off host${host}`, options);
   await cluster.insist("bin/start-cluster.sh", options);

@@ -1,6 +1,7 @@
 /** Installs the drawn setup with the commands of the manual. */
 import type { Cluster } from "./cluster.ts";
 import { RECEIVER, VIRTUAL_IP } from "./observers.ts";
+import { fenceWaitMs } from "./record.ts";
 import { has, type Release } from "./situation.ts";
 import { afterStopHook, unitList } from "./unit_group.ts";
 
@@ -14,6 +15,10 @@ export async function install(cluster: Cluster): Promise<void> {
   );
   await cluster.insist("mkdir -p conf && echo 1 >conf/app.conf");
   await cluster.insist(`./masterd init ${initArguments(cluster).join(" ")}`);
+  if (setup.hasFencing) {
+    await cluster.machines.call("write_fence_files", 1, ...setup.masters);
+    await cluster.insist("sh /var/tmp/fence_files && ./masterd deploy-cluster");
+  }
   await cluster.insist("./masterd install-units");
   if (setup.hasEarlierRelease) {
     await cluster.insist(`${upgrade} --no-restart`);
@@ -24,6 +29,7 @@ export async function install(cluster: Cluster): Promise<void> {
 
 export async function addMachine(cluster: Cluster, host: number): Promise<void> {
   await cluster.machines.call("create_machine", host, cluster.user);
+  if (cluster.setup.hasFencing) await cluster.machines.call("add_controllers", host);
   await cluster.machines.call("switch_on", host);
   if (cluster.setup.hasUnits && cluster.setup.masters.includes(host)) {
     // The earlier release lists the dependent unit, and so refuses it if it is enabled.
@@ -73,6 +79,8 @@ function initArguments({ setup, limits }: Cluster): string[] {
     setup.hasUnits
       ? `${units.join(" ")} --no-watchdog --ready 7000`
       : setup.hasCommand && "--command '/srv/app/server 1 --config conf/app.conf' --ready 7000",
+    setup.hasFencing === true &&
+    `--fence fence_ipmilan -D masterd.jobmanager.fence-wait=${fenceWaitMs(limits)}ms`,
     setup.hasHooks && "--before-start '/opt/app/hook.sh claim'",
     afterStop !== "" && `--after-stop '${afterStop}'`,
     setup.hasFiles && "-D masterd.jobmanager.files=/srv/app/data/",

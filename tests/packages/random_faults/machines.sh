@@ -8,6 +8,8 @@
 source tests/packages/evicted_pages.sh
 # shellcheck source=tests/support/cpu_groups.sh
 source tests/support/cpu_groups.sh
+# shellcheck disable=SC2034
+EXTRA_PACKAGE=fence-agents
 disks=() loop_devices=()
 
 create_networks() {
@@ -69,13 +71,13 @@ create_machine() { # MACHINE USER
 # Without the ZooKeeper server, because two servers with one ID corrupt the data.
 clone_machine() { # ORIGINAL COPY
   local base="${hosts_dir}/$2"
-  mkdir -p "${base}"/{work,root}
+  mkdir "${base}"
   separate_processor_time "$2"
   # Files disappear while the original runs.
   cp -a "${hosts_dir}/$1"/{upper,disk} "${base}" 2>/dev/null || true
   find "${base}/upper" -name 'masterd*zookeeper*.service' -delete
   rm -f "${base}/upper/var/tmp/claimed"
-  mount -t overlay -o "lowerdir=${IMAGE},upperdir=${base}/upper,workdir=${base}/work" none "${base}/root"
+  mount_root "$2"
   attach_disks "$2"
 }
 
@@ -85,7 +87,19 @@ connect_clients() {
   printf '%s\n' "address add 10.78.0.${1: -1}/24 dev eth1" 'link set eth1 up' | ip -n "host$1" -batch -
 }
 
-switch_on_without_volume() {
+# The test and the controllers take turns. A machine that starts meanwhile inherits the file, so closing it would not unlock it.
+with_power_lock() { # COMMAND...
+  { flock 8; "$@"; flock --unlock 8; } 8>"${hosts_dir}/power.lock"
+}
+
+switch_on() { with_power_lock with_volume plug_in "$1"; }
+switch_on_without_volume() { with_power_lock plug_in "$1"; }
+switch_off() { with_power_lock pull_plugs "$@"; }
+# These two replace those of fenced_hosts.sh.
+cut_power() { with_power_lock fence "$1"; }
+restore_power() { with_power_lock unfence "$1"; }
+
+plug_in() {
   connect_clients "$1" &
   local connecting=$!
   boot "$1"
@@ -93,16 +107,43 @@ switch_on_without_volume() {
   ln -sfn "/proc/${machines[$1]}/net" "${hosts_dir}/$1/net"
 }
 
-switch_on() {
-  mount --bind "${hosts_dir}/$1"/root/{volume,srv/app}
-  switch_on_without_volume "$1"
-  umount "${hosts_dir}/$1/root/srv/app"
+with_volume() { # FUNCTION MACHINE
+  mount --bind "${hosts_dir}/$2"/root/{volume,srv/app}
+  "$@"
+  umount "${hosts_dir}/$2/root/srv/app"
 }
 
-switch_off() { # MACHINE...
+# The file `fenced` exists until the machine has booted again, and lists its mounts. A stall of its disk ends.
+fence() {
+  local base="${hosts_dir}/$1"
+  has_power "$1" || return 0
+  cat "/proc/$(head -n 1 "${cgroups}/$1/init.scope/cgroup.procs")/mounts" >"${base}/fenced"
+  rm "${base}/net"
+  pause_machine "$1"
+  resume_disk "$1"
+  darken "$1"
+  rm -f "${base}/root/var/tmp/claimed"
+}
+
+unfence() {
+  can_relight "$1" || return 0
+  if grep -q ' /srv/app ' "${hosts_dir}/$1/fenced"; then with_volume boot_again "$1"; else boot_again "$1"; fi
+  rm "${hosts_dir}/$1/fenced"
+}
+
+# The machine may be cut off, so SSH cannot tell when it is up.
+boot_again() {
+  relight "$1"
+  wait_for 120 test -d "${cgroups}/$1/system.slice/ssh.service"
+  ln -sfn "/proc/${machines[$1]}/net" "${hosts_dir}/$1/net"
+}
+
+write_fence_files() { fence_files "${@:2}" >"${hosts_dir}/$1/root/var/tmp/fence_files"; } # MACHINE HOST...
+
+pull_plugs() { # MACHINE...
   local n
   for n; do
-    rm -f "${hosts_dir}/${n}/net"
+    rm -f "${hosts_dir}/${n}"/{net,fenced}
     ip link delete "client${n}"
     kill -CONT "${disks[n]}"
   done

@@ -64,6 +64,11 @@ export class Machines {
     return this.read(host, "root/var/tmp/claimed") !== undefined && this.#isOn(host);
   }
 
+  /** From the order of its controller until it has booted again. */
+  isFenced(host: number): boolean {
+    return this.read(host, "fenced") !== undefined;
+  }
+
   async ssh(
     command: string,
     { user, host }: { user: string; host: number },
@@ -83,7 +88,7 @@ export class Machines {
   }
 
   #isOn(host: number): boolean {
-    return this.read(host, "net/dev") !== undefined;
+    return this.read(host, "net/dev") !== undefined || this.isFenced(host);
   }
 
   #number(host: number): number {

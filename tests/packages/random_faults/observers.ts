@@ -37,6 +37,7 @@ export async function observe(cluster: Cluster, signal: AbortSignal): Promise<vo
     hasAddress && every(100, () => findHolders(cluster)),
     hasHooks && every(50, () => findMounts(cluster)),
     hasUnits && every(25, () => findGroup(cluster)),
+    cluster.setup.hasFencing && every(50, () => findFenced(cluster)),
     Deno.serve({ ...RECEIVER, signal, onListen() {} }, (request) => receive(cluster, request))
       .finished,
   ]);
@@ -106,6 +107,13 @@ function findMounts({ machines, record }: Cluster): void {
   // The mount may have moved between two reads.
   const hosts = [...new Set([...before, 1, 2, 3, 4])].filter(hasMount).filter(hasMount);
   if (hosts.join() !== before.join()) record.add("mounts", { hosts });
+}
+
+function findFenced({ machines, record, setup }: Cluster): void {
+  for (const host of setup.masters) {
+    const wasDown = record.all("fenced").findLast((each) => each.host === host)?.isDown ?? false;
+    if (machines.isFenced(host) !== wasDown) record.add("fenced", { host, isDown: !wasDown });
+  }
 }
 
 function findGroup({ machines, record }: Cluster): void {

@@ -71,7 +71,7 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     cards: 2,
   },
   downgrade: {
-    isPossible: (now, host) => host === 1 && now.conditions.length === 0,
+    isPossible: (now, host) => host === 1 && now.conditions.length === 0 && !now.setup.hasFencing,
     take: downgrade,
     canRepair: canRestartAll,
     repair: endDowngrade,

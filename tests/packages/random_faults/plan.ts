@@ -34,6 +34,10 @@ export interface Plan {
 const WITH_UNITS = { hasUnits: true, hasCommand: true, hasAddress: true };
 /** Half of the remainders of a seed by 8. The others include those of the seeds that failed before there were units. */
 const UNIT_REMAINDERS = [0, 2, 3, 4];
+/** The earlier release cannot fence. */
+const WITH_FENCING = { hasFencing: true, hasEarlierRelease: false };
+/** One with units, and one without. No seed that failed before there was fencing has them. */
+const FENCING_REMAINDERS = [4, 5];
 const PAUSES = ["none", "none", "short", "short", "short", "long"] as const;
 /** By the number of conditions that last. */
 const REPAIR_PERCENT = [0, 30, 60, 85];
@@ -53,7 +57,11 @@ const STOPS: readonly StepName[] = [
 export function drawPlan(seed: number, length: number): Plan {
   const random = randomSource(seed);
   // Not drawn from `random`, so that the seeds that have failed keep their plans.
-  const setup = { ...drawSetup(random), ...UNIT_REMAINDERS.includes(seed % 8) && WITH_UNITS };
+  const setup = {
+    ...drawSetup(random),
+    ...UNIT_REMAINDERS.includes(seed % 8) && WITH_UNITS,
+    ...FENCING_REMAINDERS.includes(seed % 8) && WITH_FENCING,
+  };
   const situation = { setup, conditions: firstConditions(setup) };
   const deck: StepName[] = [];
   let previous: Condition | undefined;

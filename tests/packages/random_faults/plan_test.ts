@@ -34,3 +34,12 @@ Deno.test("drawPlan() leaves only conditions that can be repaired", () => {
     }
   }
 });
+
+Deno.test("drawPlan() gives a quarter of the seeds fencing, with all steps but a downgrade", () => {
+  const plans = SEEDS.slice(0, 96).map((seed) => drawPlan(seed, 30)).filter(({ setup }) =>
+    setup.hasFencing
+  );
+  const names = new Set<string>(plans.flatMap(({ steps }) => steps.map(({ name }) => name)));
+  assert.equal(plans.length, 24);
+  assert.deepEqual(Object.keys(STEPS).filter((name) => !names.has(name)), ["downgrade"]);
+});

@@ -28,6 +28,11 @@ export function limitsFor(failoverMs: number): Limits {
   };
 }
 
+/** Short enough for `serviceMs` to hold with fencing, too. */
+export function fenceWaitMs({ serviceMs }: Limits): number {
+  return Math.round(serviceMs / 3);
+}
+
 /** What the client must get after an operation has succeeded. Unless `isStopped`, that includes an answer. */
 export interface Effect {
   host?: number;
@@ -67,6 +72,8 @@ export interface Facts {
   mounts: { hosts: number[] };
   /** These hosts have these parts of the group of units until the next such entry. */
   group: { holders: { host: number; parts: Part[] }[] };
+  /** Its controller has switched off this running host, or that has booted again. */
+  fenced: { host: number; isDown: boolean };
   /** The master of this host reports files without which the service has continued. */
   leftBehind: { host: number };
   /** `defects`: what an inspection of the hosts has found afterwards. */

@@ -16,7 +16,8 @@ export function report(record: RunRecord): boolean {
   const promises = record.all("operation").filter(({ effect }) => effect?.isPromised).length;
   console.log(
     `${hasPassed ? "ok" : "FAILED"} with SEED=${record.last("run")?.seed}: ${counts.join(", ")},`,
-    `${promises} switchovers after a status without findings`,
+    `${promises} switchovers after a status without findings,`,
+    `${record.all("fenced").filter(({ isDown }) => isDown).length} fencings`,
   );
   return hasPassed;
 }

@@ -13,6 +13,8 @@ export interface Setup {
   hasCommand: boolean;
   /** The program is the group of host/units. */
   hasUnits?: boolean;
+  /** With fence_ipmilan. */
+  hasFencing?: boolean;
   hasHooks: boolean;
   hasFiles: boolean;
   hasAddress: boolean;

@@ -26,9 +26,16 @@ export class Timeline {
     return has({ setup: this.setup, conditions: this.conditionsIn(span) }, names, host);
   }
 
+  /** For its host, a fencing is a loss of power like any other. */
   conditionsIn([from, to]: Span): Condition[] {
+    const fenced = this.#record.all("fenced").filter(({ at, host, isDown }) =>
+      isDown && at <= to &&
+      !this.#record.between("fenced", at + 1, from).some((each) => each.host === host)
+    );
     return [this.#record.last("conditions", from), ...this.#record.between("conditions", from, to)]
-      .flatMap((entry) => entry?.conditions ?? []);
+      .flatMap((entry) => entry?.conditions ?? []).concat(
+        fenced.map(({ host }) => ({ name: "power_off", host })),
+      );
   }
 
   /** The operations that can move or stop the service. */
