@@ -1,18 +1,22 @@
 #!/usr/bin/env bash
-# What a client of the same group of units loses under masterd and under Pacemaker, both with their defaults and
-# without fencing: `tools/bench.sh units [ROUNDS [DIRECTORY]]`. Needs root, and the tarball in dist. With the tarball of
-# another version in DIRECTORY, it also measures that one, and what the idle hosts of both versions need.
+# What a client of the same group of units loses under masterd and under Pacemaker, both with their defaults, without
+# and with fence_ipmilan: `tools/bench.sh units [ROUNDS [DIRECTORY]]`. Needs root, and the tarball in dist. With the
+# tarball of another version in DIRECTORY, it also measures that one, and for IDLE_S seconds what idle hosts need.
+# ROWS_OF is a regular expression that selects rows, such as 'fenced host-loss|agent'.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh
 # shellcheck source=tests/packages/hosts.sh
 source tests/packages/hosts.sh
+# shellcheck source=tests/packages/fenced_hosts.sh
+source tests/packages/fenced_hosts.sh
 # shellcheck source=tests/packages/unit_group/group.sh
 source tests/packages/unit_group/group.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]}: ${BASH_COMMAND}"' ERR
-trap remove_group_hosts EXIT
+trap 'stop_controllers; remove_group_hosts' EXIT
 
-readonly EXTRA_PACKAGE="postgresql-15 pacemaker pacemaker-cli-utils" ROUNDS="${1:-3}" OTHER="${2:-}" IDLE_S=60
+readonly EXTRA_PACKAGE="postgresql-15 pacemaker pacemaker-cli-utils fence-agents" ROUNDS="${1:-3}" OTHER="${2:-}"
+readonly IDLE_S="${IDLE_S:-60}"
 leader=
 
 masterd_settles() { run ./masterd status --wait=180; }
@@ -47,28 +51,63 @@ install_pacemaker() {
     <operations><op id='ip-monitor' name='monitor' interval='10s'/></operations></primitive></group>"
 }
 
+fence_with_pacemaker() {
+  local n
+  pacemaker_settles
+  for n in 1 2 3; do
+    on 1 cibadmin --create --scope resources --xml-pipe <<<"<primitive id='fence${n}' class='stonith' type='fence_ipmilan'>
+      <instance_attributes id='fence${n}-options'>$({ agent_options "${n}" && echo "pcmk_host_list=host${n}"; } |
+      sed -E "s|(.*)=(.*)|<nvpair id='fence${n}-\1' name='\1' value='\2'/>|")</instance_attributes></primitive>"
+  done
+  on 1 crm_attribute --name stonith-enabled --update true
+}
+
 # Prints the longest time without a committed row.
-measure() { # PRODUCT FAULT
+measure() { # PRODUCT[-VARIANT] FAULT
   local first
-  "$1_settles" >/dev/null
+  "${1%-*}_settles" >/dev/null
   is_served
   leader="$(active_host)" first="$(wc -l <"${ROWS}")"
   case "$2" in
-    switchover) "$1_moves" >/dev/null ;;
+    switchover) "${1%-*}_moves" >/dev/null ;;
     crash) on "${leader}" systemctl kill --kill-who main --signal KILL shop ;;
-    host-loss) power_off "${leader}" ;;
+    daemon-crash) on "${leader}" "systemctl kill --kill-who main --signal KILL 'masterd-*-jobmanager-*'" ;;
+    # The others see no difference, but the agent has less to do for a host that is already off.
+    host-loss) if [[ "$1" == *-fenced ]]; then pause_machine "${leader}"; else power_off "${leader}"; fi ;;
   esac
   [[ "$2" == crash ]] || wait_for 240 has_left "${leader}"
   is_served
   tail -n "+${first}" "${ROWS}" |
     awk -v name="$*" 'NR > 1 && $2 - last > gap { gap = $2 - last } { last = $2 } END { printf "%s: %.2f s\n", name, gap / 1000 }'
-  [[ "$2" != host-loss ]] || boot "${leader}"
+  case "$*" in
+    *-fenced\ host-loss) was_power_cycled "${leader}" ;;
+    *host-loss) boot "${leader}" ;;
+  esac
+  orders_are ''
+}
+
+faults_of() { # PRODUCT
+  local fault
+  for fault in switchover crash daemon-crash host-loss; do
+    if [[ "$1 ${fault}" =~ ${ROWS_OF:-.} && "$1 ${fault}" != pacemaker*daemon-crash ]]; then echo "${fault}"; fi
+  done
+}
+
+is_selected() { [[ -n "$(faults_of "$1")" ]]; }
+
+measure_agent() {
+  local action
+  for action in status off on; do
+    { agent_options 3 && echo "action=${action}"; } |
+      on 1 "TIMEFORMAT='agent ${action}: %2R s'; time fence_ipmilan &>/dev/null" 2>&1
+  done
+  was_power_cycled 3
 }
 
 measure_all() { # PRODUCT
   local fault
   for _ in $(seq "${ROUNDS}"); do
-    for fault in switchover crash host-loss; do measure "$1" "${fault}"; done
+    for fault in $(faults_of "$1"); do measure "$1" "${fault}"; done
   done
 }
 
@@ -95,19 +134,24 @@ measure_idle() {
   done
 }
 
-measure_version() { # DIRECTORY
+measure_version() { # PRODUCT DIRECTORY [OPTION_OF_INIT]...
   local n
-  install_group "$1" >/dev/null
+  is_selected "$1" || return 0
+  install_group "${@:2}" >/dev/null
   run "./masterd --version | head -n 1"
-  [[ -z "${OTHER}" ]] || measure_idle
-  measure_all masterd
+  [[ -z "${OTHER}" || "${IDLE_S}" == 0 ]] || measure_idle
+  measure_all "$1"
   run "./masterd status --wait=180; ./masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units" >/dev/null
   for n in 1 2 3; do on "${n}" rm -r /opt/masterd; done
 }
 
 create_group_hosts 0
 start_watchers
-[[ -z "${OTHER}" ]] || measure_version "${OTHER}"
-measure_version dist
-install_pacemaker >/dev/null
+[[ ! agent =~ ${ROWS_OF:-.} ]] || measure_agent
+[[ -z "${OTHER}" ]] || measure_version masterd-other "${OTHER}"
+measure_version masterd dist
+measure_version masterd-fenced dist --fence fence_ipmilan
+if is_selected pacemaker || is_selected pacemaker-fenced; then install_pacemaker >/dev/null; fi
 measure_all pacemaker
+! is_selected pacemaker-fenced || fence_with_pacemaker >/dev/null
+measure_all pacemaker-fenced

@@ -21,7 +21,7 @@ install_clients() {
 main() {
   if [[ "${1:-}" == units ]]; then
     cd -- "${tools}/.."
-    for package in postgresql-15 pacemaker pacemaker-cli-utils; do tests/packages/image.sh "${package}"; done
+    for package in postgresql-15 pacemaker pacemaker-cli-utils fence-agents; do tests/packages/image.sh "${package}"; done
     exec unshare --net --mount bench/units.sh "${@:2}"
   fi
   "${tools}/zookeeper.sh" ensure

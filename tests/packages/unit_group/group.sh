@@ -23,6 +23,7 @@ create_group_hosts() { # SECONDS_TO_STOP
     printf '[Service]\nUser=postgres\nExecStart=/opt/shop %s\nRestart=always\n' "$1" >"${root}/etc/systemd/system/shop.service"
     chroot "${root}" useradd --uid 2000 postgres
   done
+  [[ "${EXTRA_PACKAGE}" != *fence-agents* ]] || add_controllers 1 2 3
   boot 1 2 3
   on 1 "set -e; cd /; mount /srv/db; pg_createcluster --start -d /srv/db/main ${POSTGRESQL} main -- --no-sync >/dev/null
     runuser -u postgres -- psql -qc 'create table orders (id serial)'; systemctl stop ${DATABASE}; umount /srv/db"
@@ -32,6 +33,7 @@ create_group_hosts() { # SECONDS_TO_STOP
 install_group() { # PACKAGES OPTION...
   cat "$1"/masterd-*-linux-"${HOSTTYPE/aarch64/arm64}".tar.gz | on 1 "mkdir /opt/masterd && tar -xz -C /opt/masterd --strip-components=1"
   run ./masterd init host{1,2,3} --unit={srv-db.mount,"${DATABASE}",shop,nginx} --virtual-ip "${ADDRESS}/24" "${@:2}"
+  [[ "$*" != *--fence* ]] || run "$(fence_files 1 2 3); ./masterd deploy-cluster"
   run ./masterd install-units
 }
 
