@@ -277,6 +277,8 @@ export class Settlement {
     ) return;
     this.#power = "restoring";
     const onEnd = (): void => {
+      // Another `off` has cancelled it, and needs its own restoration.
+      if (!this.isRestoring) return;
       this.#power = "restored";
       onRestored();
     };
