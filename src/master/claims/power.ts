@@ -71,10 +71,15 @@ export class Power implements AsyncDisposable {
     const cancelled = new AbortController();
     this.cancel(restoration.host);
     this.#restorations.set(restoration.host, cancelled);
-    const task = this.#restore(restoration, cancelled.signal).finally(() =>
-      this.#tasks.delete(task)
-    );
+    const task = this.#restore(restoration, cancelled.signal).finally(() => {
+      this.#tasks.delete(task);
+      if (!cancelled.signal.aborted) this.#restorations.delete(restoration.host);
+    });
     this.#tasks.add(task);
+  }
+
+  isRestoring(host: string): boolean {
+    return this.#restorations.has(host);
   }
 
   /** Call this before an `off`, which fails if the host is switched on meanwhile. */

@@ -223,10 +223,12 @@ export class Settlement {
     await this.#untilContact(signal);
     this.#note({ obstacle: await findObstacle(signal) });
     if (this.#step(power).kind !== "fence") return;
+    // The order for an earlier claim may have switched it off.
+    const wasOn = power === "on" || this.#options.power.isRestoring(this.#host);
     // The write also shows that this master still leads, and that the claim still exists.
     const claim = await retryOnConnectionLoss(() => {
       const { zk, path: latch } = leadership.fence!;
-      const changes = power === "on" ? { wasOn: true } : {};
+      const changes = wasOn ? { wasOn } : {};
       return updateClaim(zk, this.stored.path, { changes, latch, signal });
     }, { signal });
     if (claim === undefined) return;
