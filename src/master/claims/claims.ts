@@ -197,6 +197,8 @@ export class Claims implements AsyncDisposable {
       if (claims.some(({ path }) => path === this.own.pathOf(leadership))) break;
       this.own.reviewDoubt(claims);
       const settled: Settled[] = [];
+      // A fenced host must not stay off during the wait for another one.
+      claims.sort((one, other) => Number(!one.claim.settledBy) - Number(!other.claim.settledBy));
       for (const stored of claims) {
         const settlement = this.#settlementOf(stored);
         // A claim that was passed over is judged again, because it may have got a note meanwhile.
