@@ -17,8 +17,10 @@ import {
   switchOver,
 } from "../../src/election/switchover/switch_over.ts";
 import type { VirtualIp } from "../../src/net/virtual_ip.ts";
+import type { FenceEvent } from "../../src/supervisor/fencing/status.ts";
 import { MemoryStorage } from "../support/memory_storage.ts";
 import { IPS } from "./addresses.ts";
+import type { ClaimSettings } from "./claims.ts";
 import { Ensemble, SERVERS } from "./ensemble.ts";
 import { Host } from "./host.ts";
 import { Master, NAMESPACE } from "./master.ts";
@@ -50,6 +52,8 @@ export interface Settings extends LeaseTerms {
   loadMs?: number;
   /** What mounts the shared disk, if there is one. */
   disk?: "units" | "hooks" | "hooks without a command";
+  /** Needs a `disk`. Without it, the masters write no claims, like those of 0.5.0. */
+  claims?: ClaimSettings;
 }
 
 export const HOSTS: readonly string[] = ["a", "b", "c", "d", "e", "f"];
@@ -91,6 +95,7 @@ export class Cluster {
   readonly inMaintenance = new Set<string>();
   /** The target of each failback. */
   readonly failbacks: string[] = [];
+  readonly fenceEvents: FenceEvent[] = [];
   #commandStartedAt = 0;
 
   constructor(readonly world: World, readonly settings: Settings) {
@@ -245,9 +250,9 @@ export class Cluster {
     this.counter = value;
   }
 
-  pause(): void {
+  pause({ isForced = false } = {}): void {
     this.operate("pause", async (zk, signal) => {
-      const options = { layout, acl: OPEN_ACL, isForced: false, timeoutMs: 5000, signal };
+      const options = { layout, acl: OPEN_ACL, isForced, timeoutMs: 5000, signal };
       const outcome = await pauseFailovers(zk, { since: "", by: "", reason: null }, options);
       if (outcome.kind === "paused" && outcome.isNew) {
         this.#pausedWith = outcome.leader?.details?.host;
@@ -363,6 +368,17 @@ export class Cluster {
       actor.isDead = true;
       this.#isOperating = false;
     });
+  }
+
+  /** Runs in the process of this actor, with a session of its own. Returns whether it has succeeded. */
+  tryWrite(
+    actor: Actor,
+    write: (zk: ZooKeeper, signal: AbortSignal) => Promise<unknown>,
+  ): Promise<boolean> {
+    return abandonAfter(async (signal) => {
+      await using zk = await this.#connect(actor, signal);
+      await write(zk, signal);
+    }, { act: "The write", timeoutMs: 2000 }).then(() => true, () => false);
   }
 
   #connect(actor: Actor, signal: AbortSignal): Promise<ZooKeeper> {

@@ -153,10 +153,20 @@ export class Ensemble {
 
   /** The data of a node, read without a session. */
   peek(path: string): Uint8Array | undefined {
-    const request = { operation: OpCode.getData, body: { path, watch: false } };
+    return this.#peek<{ data: Uint8Array }>(OpCode.getData, path)?.data;
+  }
+
+  /** Their full paths. */
+  peekChildren(path: string): string[] {
+    const { children = [] } = this.#peek<{ children: string[] }>(OpCode.getChildren2, path) ?? {};
+    return children.map((name) => `${path}/${name}`);
+  }
+
+  #peek<Body>(operation: Request["operation"], path: string): Body | undefined {
+    const request = { operation, body: { path, watch: false } };
     const requester = { sessionId: 0n, identities: [] };
     const { body } = this.#newest().read(request, requester, { requester });
-    return (body as { data: Uint8Array } | undefined)?.data;
+    return body as Body | undefined;
   }
 
   /** What a guard does after the death of its daemon and its command. */

@@ -39,6 +39,9 @@ export function openFitness(
     get command() {
       return master.holder?.command;
     },
+    get claims() {
+      return master.claims;
+    },
     saveFiles: (signal) => master.state?.saveFiles(signal),
     retest: (signal) => Promise.all([master.check?.retest(signal), master.virtualIps?.retest()]),
     async switchOver(to, options) {
@@ -70,6 +73,7 @@ function reportsOf(master: Master): Reports {
       { state: restarts.state, isLeading: restarts.isLeading },
     hostCheck: check?.status.value,
     address: virtualIps?.defect,
+    fencing: master.claims?.defect,
     requiredFile: cluster.isUnfit(name) ? MISSING : undefined,
     storage: state?.defect,
     lease: services?.leaseProblem,

@@ -1,20 +1,32 @@
 /** The real LeaderCommand of a simulated master with a shared disk, and the rules that are checked at each of its steps. */
 import { delay } from "../../src/base/async/delay.ts";
 import type { Logger } from "../../src/base/log/logger.ts";
+import { updateClaim } from "../../src/election/claims.ts";
+import { RANKS } from "../../src/election/fitness.ts";
 import type { LeaderCommand } from "../../src/master/leader_command.ts";
 import type { DiskPeers } from "../../src/supervisor/units/disk_holders.ts";
+import { HostUnits } from "../../src/supervisor/units/host_units.ts";
 import { memberOf } from "../../src/supervisor/units/members.ts";
 import type { Remains, Workload } from "../../src/supervisor/workload/workload.ts";
 import { LIMIT } from "../support/fakes/guard.ts";
+import { layout } from "./cluster.ts";
 import { AFTER_STOP_MS, Guards } from "./guards.ts";
 import type { Master } from "./master.ts";
 import { DISK, SHOP, Systemd } from "./systemd.ts";
+import type { Actor } from "./world.ts";
 
 /** What outlasts a daemon. */
 export class Machine extends Systemd {
   /** Its session file, which a guard locks during a release. */
   workloads: Workload[] = [];
+  claim: string | undefined;
   isLocked = false;
+  /** Delays the record of a workload. */
+  recording: Promise<void> | undefined;
+  /** Why its replica could not be promoted alone. */
+  whyStale: string | undefined;
+  /** All processes since its boot. */
+  readonly actors: Actor[] = [this.actor];
   /** A hook that times out has mounted the disk; one that fails has not. */
   beforeStart: ReturnType<Guards["beforeStart"]> = "succeeded";
   afterStop: "works" | "fails" | "hangs" = "works";
@@ -28,10 +40,12 @@ export class Machine extends Systemd {
 const START_MS = 1000;
 
 export class Holder {
-  readonly machine: Machine;
+  machine: Machine;
   command: LeaderCommand | undefined;
   readonly #guards: Guards;
   #openedAt = Infinity;
+  /** Its program has failed repeatedly, and has not been ready since. */
+  #hasFailed = false;
 
   constructor(readonly master: Master, logger: Logger) {
     const { host, actor, cluster } = master;
@@ -39,9 +53,11 @@ export class Holder {
     for (const [name, unit] of Object.entries(SHOP)) machine.protect(memberOf(name, { unit }));
     machine.onEvent = (event) => this.#check(event);
     this.#guards = new Guards(actor, machine, logger);
+    machine.actors.push(actor, this.#guards.actor);
     this.#guards.onCommand = (command) => {
       const isRestart = master.command?.epoch === command.epoch;
       master.command = command;
+      master.leadership = master.role.term?.leadership;
       cluster.commandStarted(master, { isRestart });
     };
     if (this.#hasUnits) return;
@@ -64,12 +80,20 @@ export class Holder {
     const settings = this.#hasUnits
       ? { units: Object.keys(SHOP) }
       : { isPlaceholder: cluster.settings.disk !== "hooks" || undefined };
-    return this.command = this.#guards.open(settings, {
+    const command = this.command = this.#guards.open(settings, {
       unfinished,
       switch: restarts.switch,
-      onWorkload: (...all) => void (machine.workloads = all.flatMap((one) => one ?? [])),
+      onWorkload: (...all) => {
+        machine.workloads = all.flatMap((one) => one ?? []);
+        return machine.recording;
+      },
       peers: { others: () => cluster.configured.filter((other) => other !== name), ask: this.#ask },
     });
+    void command.state.follow((state) => {
+      if (state.kind === "waiting" && state.reason) this.#hasFailed = true;
+      if (state.kind === "running" && state.isReady) this.#hasFailed = false;
+    }, new AbortController().signal);
+    return command;
   }
 
   afterCrash(closeSession: () => void): void {
@@ -78,11 +102,37 @@ export class Holder {
     machine.isLocked = true;
     this.#guards.actor.after(0, async () => {
       const remains = await this.#guards.release(machine.workloads);
+      if (machine.claim) await this.#closeClaim(machine.claim, remains);
       machine.isLocked = false;
       if (remains) return;
       machine.workloads = [];
       closeSession();
     });
+  }
+
+  powerOff(): void {
+    const { host, cluster } = this.master;
+    for (const actor of this.machine.actors) actor.isDead = true;
+    this.machine = host.machine = new Machine(cluster.world, SHOP, host.node);
+  }
+
+  /** Like release/claim_writer.ts, which needs real sockets. */
+  async #closeClaim(path: string, remains: Remains | undefined): Promise<void> {
+    const { machine, master: { cluster } } = this;
+    const isWritten = await cluster.tryWrite(this.#guards.actor, (zk, signal) => {
+      if (remains === undefined) return zk.delete(path, { signal });
+      const disks = this.#hasUnits ? new HostUnits(Object.keys(SHOP), machine).unreleasedDisks : [];
+      const unreleased = { reason: remains.reason, disks };
+      return updateClaim(zk, path, { changes: { unreleased }, signal });
+    });
+    if (isWritten && !remains) machine.claim = undefined;
+  }
+
+  /** Its program fails, and another master could serve. */
+  get #mayEndOutage(): boolean {
+    const { master, master: { cluster } } = this;
+    return this.#hasFailed && !cluster.ensemble.peek(layout.pause) && !cluster.program.isStopped &&
+      cluster.processes.some((other) => other !== master && other.fitness.rank() > RANKS.suspect);
   }
 
   get #hasUnits(): boolean {
@@ -139,7 +189,7 @@ export class Holder {
 
   #check(event: string): void {
     const { machine, master: { cluster } } = this;
-    if (event === "killed shell" && !machine.hadToLeave) {
+    if (event === "killed shell" && !machine.hadToLeave && !this.#mayEndOutage) {
       this.#violate("a leader that could stay kills a stranger");
     }
     if (event === "stopped vg" && machine.findDisk()) {
@@ -158,7 +208,8 @@ export class Holder {
       const couldAsk = event === "start vg" &&
         machine.world.now > machine.actor.frozenUntil + START_MS &&
         this.#hasReached(other, START_MS);
-      if (hadToLeave && (!this.#hasUnits || wasStuck && !couldAsk)) {
+      const isExcused = hadToLeave && (!this.#hasUnits || wasStuck && !couldAsk);
+      if (isExcused && !cluster.settings.claims?.policy) {
         machine.actor.log("outside the guarantee: a second mount");
       } else this.#violate(`${event} while ${other.master.name} has the disk`);
     }

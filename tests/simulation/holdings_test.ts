@@ -9,6 +9,7 @@ import {
   OBSTACLES,
   simulateDisk,
 } from "./disk_faults.ts";
+import { breakProgram } from "./fence_faults.ts";
 import { STOP_TIMEOUT_MS } from "./guards.ts";
 import type { Master } from "./master.ts";
 import { scenario } from "./scenario.ts";
@@ -53,10 +54,9 @@ for (const disk of ["units", "hooks"] as const) {
   });
 
   test(disk, "a broken leader stays until its mount is free", async (a, b) => {
-    OBSTACLES.shell(machineOf(a));
-    machineOf(a).beforeStart = "failed";
-    machineOf(a).unit("db").file.failsToStart = true;
-    ENDINGS.programCrash(a);
+    // Units would remove a shell by force.
+    OBSTACLES[disk === "units" ? "namespace" : "shell"](machineOf(a));
+    breakProgram(a);
     await expectToStay(a);
     assert.ok(a.holder!.command!.status.blocksMove);
     machineOf(a).fileSystem().user = undefined;
@@ -89,6 +89,24 @@ for (const name of ["partition", "daemonCrash", "daemonStop", "forcedSwitchover"
       await expectService(b, 12_000);
     });
   }
+}
+
+for (const isPaused of [false, true]) {
+  const when = isPaused ? "after a pause" : "when another master could serve";
+  test("units", `a broken leader kills a stranger only ${when}`, async (a, b, world) => {
+    const { cluster } = a;
+    if (isPaused) cluster.pause();
+    else cluster.unfitUntil.b = Infinity;
+    await world.run(3000);
+    OBSTACLES.shell(machineOf(a));
+    breakProgram(a);
+    await expectToStay(a);
+    assert.equal(machineOf(a).fileSystem().user, "shell");
+    if (isPaused) cluster.resume();
+    else cluster.unfitUntil.b = 0;
+    await expectService(b);
+    assert.ok(machineOf(a).events.includes("killed shell"));
+  });
 }
 
 test("units", "force leaves time for the flush when no guard is left", async (a, b, world) => {

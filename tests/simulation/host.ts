@@ -1,5 +1,6 @@
 import type { MemberMemory, MemberStore } from "../../src/election/failsafe/member_store.ts";
 import { Kernel } from "./addresses.ts";
+import type { Device } from "./fence_device.ts";
 import type { Machine } from "./holder.ts";
 import type { Master } from "./master.ts";
 import type { Defect } from "./restarts.ts";
@@ -13,6 +14,7 @@ export class Host {
   /** Its latest process. */
   master: Master | undefined;
   machine: Machine | undefined;
+  device: Device | undefined;
   defect: Defect | undefined;
   checkFailure: { until: number; hangs: boolean; isUnderLoad: boolean } | undefined;
   storageOutage: StorageOutage | undefined;

@@ -7,6 +7,7 @@ import type { Leadership } from "../../src/election/leadership.ts";
 import type { HighAvailabilityServices } from "../../src/coordination/services.ts";
 import { openZooKeeperServices } from "../../src/coordination/zookeeper.ts";
 import { createLogger, type Logger } from "../../src/base/log/logger.ts";
+import type { Claims } from "../../src/master/claims/claims.ts";
 import type { StartedCommand } from "../../src/master/leader_command.ts";
 import { takePartInElections } from "../../src/master/leader_lifecycle.ts";
 import { followProgram } from "../../src/master/program/service.ts";
@@ -15,11 +16,12 @@ import type { AutomaticMoves } from "../../src/master/policy/automatic_moves.ts"
 import type { OwnFitness } from "../../src/master/policy/own_fitness.ts";
 import type { StateService } from "../../src/master/state/state_service.ts";
 import type { VirtualIps } from "../../src/supervisor/virtual_ip/virtual_ips.ts";
-import { MasterRole } from "../../src/master/role.ts";
+import { MasterRole, type Term } from "../../src/master/role.ts";
 import type { HostCheck } from "../../src/supervisor/health/host_check.ts";
 import { isStateError } from "../../src/state/errors.ts";
 import { StateStore } from "../../src/state/state_store.ts";
 import { IPS, openVirtualIps } from "./addresses.ts";
+import { openClaims } from "./claims.ts";
 import type { Cluster } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { openFitness, reviewAfterFailures } from "./fitness.ts";
@@ -54,6 +56,9 @@ export class Master {
   virtualIps: VirtualIps | undefined;
   program: ProgramFollower | undefined;
   check: HostCheck | undefined;
+  claims: Claims | undefined;
+  /** The term of this master in which each host has last answered that it holds nothing. */
+  readonly cleanAnswers = new Map<string, Term | undefined>();
   readonly fitness: OwnFitness;
   readonly moves: AutomaticMoves;
   readonly restarts: Restarts;
@@ -162,7 +167,11 @@ export class Master {
     const state = this.state = this.#openState();
     const virtualIps = this.virtualIps = openVirtualIps(this, logger);
     const program = this.program = isOld ? undefined : openFollower(this, logger);
+    const claims = this.claims = cluster.settings.claims && !isOld
+      ? await openClaims(this, logger)
+      : undefined;
     const running = [
+      claims?.run(signal),
       check?.run(signal),
       moves.run(signal),
       check && reviewAfterFailures(check, moves, signal),
@@ -174,6 +183,7 @@ export class Master {
     for (const part of running) part?.catch((error) => signal.aborted || this.#failed(error));
     await takePartInElections({
       services,
+      claims,
       program,
       state,
       virtualIps,
@@ -195,6 +205,7 @@ export class Master {
       },
       logger: this.#logger,
     }, signal).catch((error) => error === signal.reason || this.#failed(error));
+    if (claims) await claims[Symbol.asyncDispose]();
     if (command) await command[Symbol.asyncDispose]();
     await state?.[Symbol.asyncDispose]();
     await services[Symbol.asyncDispose]();

@@ -21,13 +21,13 @@ export class PeerNetwork {
     return {
       secrets: () => settings.hasTokens ? ["the-token-of-the-cluster"] : [],
       configured: () => sender.configured.map((name) => `${name}:${PORT}`),
-      isLeading: (to) => this.#call(sender, to, ({ member }) => member?.isLeading ?? false),
+      isLeading: (to) => this.call(sender, to, ({ member }) => member?.isLeading ?? false),
       send: (to, request) =>
         new Promise((resolve, reject) => {
           if (world.now < this.confusedUntil && world.chance(this.replayChance)) {
             sender.actor.after(1, () => resolve(lastAnswers.get(to)));
           }
-          this.#call(sender, to, async ({ member, host }) => {
+          this.call(sender, to, async ({ member, host }) => {
             const answer = await member?.answer(request);
             if (answer?.kind !== "promised") return answer;
             lastAnswers.set(to, answer);
@@ -59,7 +59,7 @@ export class PeerNetwork {
   }
 
   /** An address leads to the youngest host that has it, or within a partition to an older one. */
-  #call<T>(
+  call<T>(
     sender: Master,
     participant: string,
     answer: (receiver: Master) => T | Promise<T>,

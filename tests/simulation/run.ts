@@ -23,25 +23,35 @@
  *
  * - Nothing starts while another host has the disk, unless that host's leader could not stay. With
  *   units, its disk must also resist force, and its master must be silent.
- * - A leader that can stay kills no stranger, and a volume group outlasts its file system.
+ * - A leader that can stay kills no stranger, unless it serves nobody and another master could.
+ * - A volume group outlasts its file system.
  * - after-stop overlaps with neither the command nor before-start.
  * - After a repair, one master serves, and the others hold nothing.
+ *
+ * With --fencing, hosts are also paused and lose power, and their fence devices fail. Then:
+ *
+ * - Nothing starts while another host has the disk or a command, without exception.
+ * - Only a host with a claim is switched off: never after it has confirmed its cleanup, in a pause,
+ *   or while the program is stopped.
+ * - A host is switched on again if it was on, and only then. After a repair, the service returns.
  */
 import { parseArgs } from "node:util";
 import { simulateDisk } from "./disk_faults.ts";
+import { simulateFencing } from "./fence_faults.ts";
 import { simulate as simulateCommand } from "./random_faults.ts";
 
 const HOUR_MS = 3_600_000;
-const { values: { disk, ...values } } = parseArgs({
+const { values: { disk, fencing, ...values } } = parseArgs({
   args: Deno.args,
   options: {
     hours: { type: "string", default: "100" },
     from: { type: "string", default: "1" },
     seed: { type: "string" },
     disk: { type: "boolean" },
+    fencing: { type: "boolean" },
   },
 });
-const simulate = disk ? simulateDisk : simulateCommand;
+const simulate = disk ? simulateDisk : fencing ? simulateFencing : simulateCommand;
 
 async function replay(seed: number): Promise<boolean> {
   const { trace, violation } = await simulate(seed);
@@ -65,6 +75,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     dataLosses: 0,
     resets: 0,
     takeovers: 0,
+    fencings: 0,
     outsideGuarantee: 0,
   };
   const hoursBySessionMs: Record<number, number> = {};
@@ -73,7 +84,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     if (violation !== undefined) {
       console.log(
         `${violation}; replay it with: tools/faults.sh simulation ${
-          disk ? "--disk " : ""
+          disk ? "--disk " : fencing ? "--fencing " : ""
         }--seed ${seed}`,
       );
       return false;
@@ -93,6 +104,7 @@ async function search(from: number, hours: number): Promise<boolean> {
     totals.dataLosses += count("recovery from the loss of data");
     totals.resets += count("reset-failsafe: reset");
     totals.takeovers += count("takeover: forced");
+    totals.fencings += count("fenced a host");
     totals.outsideGuarantee += count("outside the guarantee");
     hoursBySessionMs[sessionTimeoutMs] = (hoursBySessionMs[sessionTimeoutMs] ?? 0) +
       run.simulatedMs / HOUR_MS;
@@ -107,7 +119,7 @@ async function search(from: number, hours: number): Promise<boolean> {
 
 if (Object.values(values).some((value) => !/^\d+$/.test(value))) {
   console.error(
-    "Usage: tools/faults.sh simulation [--disk] {[--hours N] [--from SEED] | --seed SEED}",
+    "Usage: tools/faults.sh simulation [--disk | --fencing] {[--hours N] [--from SEED] | --seed SEED}",
   );
   Deno.exit(64);
 }

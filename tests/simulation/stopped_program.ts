@@ -37,7 +37,10 @@ export class ProgramOperator {
         layout,
         acl: OPEN_ACL,
         stop: { since: "", by: "", reason: null },
-        configured: [],
+        // A paused host keeps its program beyond its lease.
+        configured: (cluster.settings.claims ? cluster.configured : [])
+          .map((name) => ({ name, matches: (participant) => participant === `${name}:${PORT}` })),
+        mayLeaveRemains: true,
         hasCommand: true,
         isForced: false,
         timeoutMs: 1.8 * sessionTimeoutMs,

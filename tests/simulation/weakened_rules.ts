@@ -283,6 +283,55 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
     replace: ['held.kind === "mount" || isUnderWay', "false"],
     scenario: "a busy mount cancels",
   },
+  "a claim is deleted by host": {
+    file: "../master/claims/own_claims.ts",
+    replace: [
+      "layout.claims, leaderSessionId)",
+      "layout.claims, this.#options.member.participant)",
+    ],
+    scenario: "do not count for the next term",
+  },
+  "a claim is deleted before its cleanup has succeeded": {
+    file: "../master/claims/own_claims.ts",
+    replace: ["if (unreleased === undefined)", "if (true)"],
+    scenario: "stops without a cleanup",
+  },
+  "a claim needs no latch node": {
+    file: "../master/claims/claims.ts",
+    replace: ['{ kind: "check", path: latch },', ""],
+    scenario: "evicted after its read",
+  },
+  "a term does not await its claim": {
+    file: "../master/claims/claims.ts",
+    replace: [
+      "await this.#replace(settled, leadership, signal)",
+      "this.#replace(settled, leadership, signal)",
+    ],
+    scenario: "evicted after its read",
+  },
+  "an answer may precede the claim": {
+    file: "../master/claims/settlement.ts",
+    replace: [
+      "await ask(this.stored.claim, signal)",
+      'ask.last = ask.last === "nothing" ? ask.last : await ask(this.stored.claim, signal)',
+    ],
+    scenario: "do not count for the next term",
+  },
+  "a refused connection is a proof": {
+    file: "../supervisor/fencing/rule.ts",
+    replace: ['contact === "nothing"', 'contact === "nothing" || contact === "reacts"'],
+    scenario: "stops without a cleanup",
+  },
+  "a starting daemon holds nothing": {
+    file: "../master/claims/holder_calls.ts",
+    replace: ['?? "anything"', '?? "nothing"'],
+    scenario: "a daemon that starts proves nothing",
+  },
+  "a term holds nothing before its start": {
+    file: "../master/claims/own_claims.ts",
+    replace: ['if (this.#term !== undefined) return "anything";', ""],
+    scenario: "between its claim and its start",
+  },
 };
 
 export const VIOLATION =

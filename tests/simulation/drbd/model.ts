@@ -53,11 +53,12 @@ export class Model {
   #calls: Call[] = [];
   readonly #backups: StoredRecord[] = [{}];
   readonly #random: () => number;
-  readonly #rules: ReplicaOptions["rules"];
+  /** For the daemons that start from now on. */
+  rules: ReplicaOptions["rules"];
 
   constructor(seed: number, rules?: ReplicaOptions["rules"]) {
     this.#random = seeded(seed);
-    this.#rules = rules;
+    this.rules = rules;
     const [a, b] = ["a", "b"].map((name) => ({ name, device: new Device(), hasProof: false }));
     [a!.device.peer, b!.device.peer] = [b!.device, a!.device];
     this.hosts = [a!, b!];
@@ -108,6 +109,16 @@ export class Model {
     restore: () => this.#restore(),
     force: (host: Host) => this.#run(host, "force", (replica) => replica.accept(NEVER)),
   };
+
+  /** The elected master switches off its peer, if its replica allows that. */
+  fence(host: Host): void {
+    const { term } = this;
+    if (term?.host !== host || term.areUnitsRunning) return;
+    this.#run(host, "fence", async (replica) => {
+      if (await replica.whyNotAlone(term.leadership, NEVER) || this.term !== term) return;
+      this.#powerCut(this.#peerOf(host));
+    });
+  }
 
   /** A rare case needs a few faults in a row, while some steps stall. So each seed, and each stretch, omits some. */
   async runRandomly(stretches: number): Promise<void> {
@@ -176,7 +187,7 @@ export class Model {
         return await this.#call({ owner: host }, () => this.#isLost() ? undefined : status);
       },
       logger: SILENT_LOGGER,
-      rules: this.#rules,
+      rules: this.rules,
     });
     host.daemon = { replica, busy: new Set() };
     this.#run(host, "inspect", () => replica.inspect(NEVER));

@@ -90,6 +90,34 @@ for (const [name, weakened] of Object.entries(WEAKENED)) {
   });
 }
 
+/** Ends each run with a leader that wants to fence, whatever its rank. Returns how many have done so. */
+async function fenceAfterFaults(seeds: number, rules?: typeof RULES): Promise<number> {
+  let count = 0;
+  for (let seed = 1; seed <= seeds; seed++) {
+    const model = await run(seed);
+    const { start, complete } = model.progress;
+    const [host, peer] = seed % 2 === 0 ? model.hosts : [model.hosts[1], model.hosts[0]];
+    const { boot, zooKeeperReturns } = model.repairs;
+    // A new daemon has no consent of an operator, and has not read the record.
+    model.hosts.forEach(model.faults.crash);
+    model.rules = rules;
+    await model.settle({ boot, zooKeeperReturns, start, complete });
+    model.faults.electBarred(host);
+    model.fence(host);
+    await model.settle({ complete });
+    if (peer.device.isUp) continue;
+    count++;
+    assert.ok(model.acknowledged.isSubsetOf(host.device.data), `a stale replica fences: ${seed}`);
+  }
+  return count;
+}
+
+Deno.test("a stale replica never switches off the only current one", async () => {
+  assert.ok(await fenceAfterFaults(shortOrFull(40, 2000)) >= 10);
+  const weakened = { ...RULES, mayLeadAlone: () => ({ kind: "recorded" } as const) };
+  await assert.rejects(fenceAfterFaults(1000, weakened), /a stale replica fences/);
+});
+
 Deno.test("a standby takes over after a restart of its daemon, but not after a reboot", async () => {
   for (const [fault, leader] of [["crash", "b"], ["powerCut", undefined]] as const) {
     const [model, a, b] = await healthy();

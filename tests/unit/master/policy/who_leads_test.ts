@@ -221,3 +221,33 @@ Deno.test("a command that was stopped for the lease is not reported as exiting",
     "its command was stopped because the lease was not renewed in time",
   );
 });
+
+Deno.test("decide() uses force only if the leader serves nobody, and the next master could", () => {
+  const outcomeOf = (situation: Situation): string => {
+    const busy = { command: { ...CRASHES, kept: "busy" }, unreleased: "busy" };
+    const decision = decide(factsOf({ ...busy, canForceRelease: true, ...situation }));
+    return decision.kind === "give-up" ? `give-up for ${decision.successor}` : decision.kind;
+  };
+  const barred = { command: { ...CRASHES, unfinished: "busy" } };
+  const forced: Situation[] = [
+    {},
+    barred,
+    { unreleased: undefined },
+    { command: undefined, address: NO_LINK },
+    { standbys: [standby("failing")] },
+  ];
+  const spared: Situation[] = [
+    { canForceRelease: false },
+    { ...barred, isPaused: true },
+    { ...barred, cluster: "unreachable" },
+    { ...barred, cluster: "hidden" },
+    { ...barred, standbys: [] },
+    { ...barred, standbys: [standby("suspect"), standby(0, { participant: "c" })] },
+    { standbys: [standby(0, { isMaster: false })] },
+    { command: { ...CRASHES, isReloading: true } },
+    { command: undefined, address: ONE_LINK, isSwitchoverStuck: true },
+    { defects: [{ level: "barred", cause: "host", reason: "it is in maintenance" }] },
+  ];
+  assert.deepEqual(forced.map(outcomeOf), forced.map(() => "give-up for b"));
+  assert.deepEqual(spared.map(outcomeOf), spared.map(() => "stay"));
+});
