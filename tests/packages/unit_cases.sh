@@ -16,8 +16,12 @@ trap remove_machines EXIT
 
 readonly DIRECTORY=tests/packages/unit_cases/cases
 
+# A summary repeats only the last lines. The output of the last command can be minutes old.
 show_failure() { # PLACE
-  tail -n 20 "${hosts_dir}"/[12]/root/opt/masterd/log/*session*.log "${OUTPUT}" || true
+  local logs=("${hosts_dir}"/[12]/root/opt/masterd/log/*session*.log)
+  tail -n 20 "${logs[@]}" "${OUTPUT}" || true
+  echo "==> last warnings and leaders, at $(date -u +%T) <=="
+  grep -E ' (WARN|ERROR) |leadership acquired' "${logs[@]}" | sed 's/^[^:]*-//' | sort -t : -k 2 | tail -n 12 || true
   echo "FAILED: $1"
 } >&2
 

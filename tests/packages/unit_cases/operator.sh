@@ -13,7 +13,10 @@ said() { grep -Pzq "(?m)$1" "${OUTPUT}"; }
 says() { run "${@:2}" || true; said "$1"; } # PATTERN COMMAND...
 is_healthy() { run ./masterd status --wait 240; }
 is_served_by() { [[ "$(curl -fs --noproxy '*' -m 2 "http://${ADDRESS}:${2:-7000}/")" == "host$1" ]]; } # N [PORT]
-moves_to() { wait_for 75 is_served_by "$@" && wait_for 10 is_only_active "$1"; }
+moves_to() { # N [PORT]
+  wait_for 75 is_served_by "$@" || { echo "host$1 does not serve; active: $(tail -n 1 "${hosts_dir}/active")" >>"${OUTPUT}" && return 1; }
+  wait_for 10 is_only_active "$1"
+}
 # systemd refuses while the unit still starts, and version 257 sometimes reports an abort.
 freeze_master() { wait_for 30 on "$1" systemctl freeze "${MASTER}"; }
 crash_master() { on "$1" systemctl kill --kill-who main --signal KILL "${MASTER}"; }
