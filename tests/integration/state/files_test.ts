@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { MANIFEST_ENTRY } from "../../../src/state/files/archive.ts";
 import {
   collect,
   readGenerations,
@@ -224,18 +225,21 @@ Deno.test("LeaderFiles", async (t) => {
       "mkdir data; for n in $(seq 50); do head -c 4000 /dev/urandom >data/$n; done",
     );
     const { put } = hosts.state;
-    let written = 0;
+    let [written, appends] = [0, 0];
     hosts.state.put = async (name, content, options) => {
       const bytes = await collect(content);
       written += bytes.length;
+      // At the end of a save: bytes that arrive between its scan and its read would be written twice.
+      if (name === MANIFEST_ENTRY && appends < 62) {
+        if (appends++ === 2) written = 0;
+        await hosts.run("a", "dd if=/dev/urandom bs=10000 count=1 >>data/2");
+      }
       return await put(name, ReadableStream.from([bytes]), options);
     };
     await using files = hosts.open("a", 10);
     await files.restore(start());
     for (let round = 1; round <= 62; round++) {
-      await hosts.run("a", "dd if=/dev/urandom bs=10000 count=1 >>data/2");
-      await until(() => files.status?.bytes, (bytes) => bytes === 200_000 + round * 10_000);
-      if (round === 2) written = 0;
+      await until(() => files.status?.bytes ?? 0, (bytes) => bytes >= 200_000 + round * 10_000);
     }
     assert.ok(written < 2.2 * 600_000, `${written} bytes`);
     assert.equal(await hosts.lead("b", LISTING, { isLost: true }), await hosts.run("a", LISTING));
