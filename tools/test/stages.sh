@@ -66,13 +66,15 @@ start_side_stages() { # FUNCTION
   side_process=$! side_started="${EPOCHREALTIME/[.,]/}"
 }
 
+# If the side stages show their own times, these replace the time of NAME.
 finish_side_stages() { # NAME
-  local status=0 side_us
+  local status=0 side_us earlier="${times}" own
   wait "${side_process}" || status=$?
   # stage() adds this to its time.
   side_process='' side_us=$(($(date -r "${stage_log}.side" +%s%6N) - side_started))
   # shellcheck disable=SC2016
   stage "$1" sh -c 'cat "$0"; exit "$1"' "${stage_log}.side" "${status}"
+  if own="$(grep -E '^\w+ +(ok|FAILED) +[0-9]+ s$' "${stage_log}.side")"; then times="${earlier}${own}"$'\n'; fi
 }
 
 # Prints the output of the stage, and stops the stage if there is no progress.

@@ -79,6 +79,13 @@ Deno.test(".ci/run ends after a failed static check, but not after a failed test
   );
 });
 
+Deno.test(".ci/run finishes its waiting clusters before the integration tests, and shows each one's time", async () => {
+  await using project = await Project.create();
+  const { outcome, text } = await project.run(".ci/run units frozen integration operations");
+  assert.equal(outcome, "0 build --operations unit_cases unit_cases13 --integration");
+  assert.match(text, /\noperations .*\nunits +ok .*\nfrozen +ok .*\nintegration .*\ntotal /);
+});
+
 Deno.test("release_check.sh skips only the parts that have passed for the same files and system", async () => {
   await using project = await Project.create();
   const check = async (prefix: string): Promise<string> =>
