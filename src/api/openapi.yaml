@@ -729,7 +729,9 @@ components:
             type: object
             required: [kind, unit, detail]
             properties:
-              kind: { type: string, enum: [unsafe, unprotected, outdated, escaped, stray] }
+              kind:
+                type: string
+                enum: [unsafe, unprotected, outdated, escaped, stray, stalled, missing]
               unit: { type: string }
               detail: { type: string, description: Continues a sentence that begins with the unit }
         heldDisks:

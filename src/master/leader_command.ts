@@ -397,6 +397,8 @@ export class LeaderCommand implements AsyncDisposable {
       diskHolders: this.diskHolders,
       afterStop: afterStop?.argv,
       drbd: afterStop?.drbd,
+      sparesDiskUsers: afterStop?.sparesDiskUsers,
+      hasBeforeStart: this.#options.command.beforeStart !== undefined,
       confDir,
       savedPaths,
       log,

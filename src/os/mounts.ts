@@ -1,7 +1,7 @@
 /** What the kernel shows of mounts and their block devices. Nothing here needs a process or waits for a disk. */
 
 import { basename, dirname, resolve } from "node:path";
-import { listKernelDirectory, readKernelFile, readKernelLink } from "./libc.ts";
+import { cString, libc, listKernelDirectory, readKernelFile, readKernelLink } from "./libc.ts";
 
 export interface Mount {
   id: number;
@@ -11,6 +11,10 @@ export interface Mount {
   path: string;
   type: string;
   source: string;
+  /** Of this mount alone. */
+  isReadOnly: boolean;
+  /** All mounts of a file system share them. */
+  fileSystemOptions: string[];
 }
 
 export interface BlockDevice {
@@ -20,6 +24,7 @@ export interface BlockDevice {
 }
 
 const MAX_LINKS = 8;
+const ENOENT = 2;
 
 /** By default those of the host, because this process may have a mount namespace of its own. */
 export function readMounts(pid: number | "self" = 1): Mount[] {
@@ -28,7 +33,7 @@ export function readMounts(pid: number | "self" = 1): Mount[] {
   return (readKernelFile(`/proc/${pid}/mountinfo`) ?? "").split("\n").filter(Boolean).map(
     (line) => {
       const [id, parentId, number = "", , path, ...rest] = line.split(" ");
-      const [type = "", source] = rest.slice(rest.indexOf("-") + 1);
+      const [type = "", source, options = ""] = rest.slice(rest.indexOf("-") + 1);
       return {
         id: Number(id),
         parentId: Number(parentId),
@@ -36,9 +41,16 @@ export function readMounts(pid: number | "self" = 1): Mount[] {
         path: unescaped(path),
         type,
         source: unescaped(source),
+        isReadOnly: rest[0]?.startsWith("ro") ?? false,
+        fileSystemOptions: options.split(","),
       };
     },
   );
+}
+
+/** The last one covers the others. */
+export function mountsAt(path: string, mounts: readonly Mount[] = readMounts()): Mount[] {
+  return mounts.filter((mount) => mount.path === path);
 }
 
 export function isBelow(path: string, directory: string): boolean {
@@ -47,10 +59,6 @@ export function isBelow(path: string, directory: string): boolean {
 
 /** The device that a path in /dev leads to now, or the loop device of an image file. */
 export function findBlockDevice(source: string): BlockDevice | undefined {
-  const named = (name: string | undefined): BlockDevice | undefined => {
-    const number = name && readKernelFile(`/sys/class/block/${name}/dev`)?.trim();
-    return number ? { name: name!, number } : undefined;
-  };
   const having = (attribute: string, value: string): BlockDevice | undefined =>
     named(
       listKernelDirectory("/sys/block", "links").find((name) =>
@@ -65,6 +73,31 @@ export function findBlockDevice(source: string): BlockDevice | undefined {
   // Without udev, these are device nodes instead of links.
   if (dirname(path) === "/dev/mapper") return having("dm/name", basename(path));
   return named(path.slice("/dev/".length).replaceAll("/", "!"));
+}
+
+function named(name: string | undefined): BlockDevice | undefined {
+  const number = name && readKernelFile(`/sys/class/block/${name}/dev`)?.trim();
+  return number ? { name: name!, number } : undefined;
+}
+
+export function deviceOfMount({ number, source }: Mount): BlockDevice | undefined {
+  const link = readKernelLink(`/sys/dev/block/${number}`);
+  return link ? { name: basename(link), number } : findBlockDevice(source);
+}
+
+/** False for an image, for a list of devices, and for a name that systemd or udev would spell differently. */
+export function isDeviceMissing(source: string): boolean {
+  const isAbsent = (path: string): boolean =>
+    libc().access(cString(path), 0) < 0 && libc().errno() === ENOENT;
+  if (!/^\/dev\/[\w#+.:=@/\\-]+$/.test(source) || source.includes(":/")) return false;
+  // Without udev, mount finds a label by reading the devices.
+  return isAbsent(source) && !(source.startsWith("/dev/disk/") && isAbsent("/dev/disk"));
+}
+
+export function btrfsDevices(uuid: string): BlockDevice[] {
+  return listKernelDirectory(`/sys/fs/btrfs/${uuid}/devices`, "links").flatMap((name) =>
+    named(name) ?? []
+  );
 }
 
 /** The UUID of the active btrfs file system on this device. */

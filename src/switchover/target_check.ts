@@ -61,7 +61,8 @@ export async function checkSwitchover(
       askStatus(configuration, participant, { signal }),
     ]);
     const isPublished = check.plan.leader !== undefined;
-    const leader = isPublished && !status?.cannotLead
+    const missing = status?.unitProblems?.find(({ kind }) => kind === "missing");
+    const leader = isPublished && !status?.cannotLead && !missing
       ? undefined
       : await askStatus(configuration, check.plan.from.participant, { signal });
     // The first candidate may be dead, or may still wait for its election.
@@ -72,6 +73,13 @@ export async function checkSwitchover(
     const [disk] = status?.heldDisks ?? [];
     if (disk) {
       return unable(participant, `it has already mounted ${disk.device}; unmount that there`);
+    }
+    // A failover has nothing to lose, and the device may still appear.
+    if (missing && !(isDefectCause(cause) && (leader === undefined || isDown(leader)))) {
+      return unable(
+        participant,
+        `${missing.unit} ${missing.detail} there; attach it, or use \`masterd switchover --force\``,
+      );
     }
     const neededRank = lowestRank({ leader, target: status }, { to, cause });
     if (status?.cannotLead) {
@@ -114,12 +122,15 @@ function lowestRank(
 ): number {
   if (cause === "host-check") return RANKS.partial;
   if (cause === "address" || cause === "failback") return RANKS.recovering;
-  const isDown = leader?.isElected || leader?.fitness?.level === "down";
   // A cool-down does not notice a repair.
   const isRepair = target?.fitness?.code === "cool-down" &&
     (cause === "rolling-restart" || cause === undefined && to !== undefined);
-  if (isDown || isRepair) return RANKS.suspect;
+  if (leader && isDown(leader) || isRepair) return RANKS.suspect;
   return leader?.fitness?.kind === "impaired" ? RANKS.partial : RANKS.recovering;
+}
+
+function isDown({ isElected, fitness }: MasterStatus): boolean {
+  return isElected || fitness?.level === "down";
 }
 
 function reasonToWait(

@@ -37,6 +37,8 @@ prepare_unit_cases() {
   local layers=(e2fsprogs)
   if has_cases_of databases || has_cases_of ocf; then layers+=(mariadb-server redis-server); fi
   tests/packages/image.sh "${layers[@]}"
+  ! has_cases_of file_systems || tools/apt.sh /sbin/mkfs.xfs=xfsprogs /sbin/mkfs.btrfs=btrfs-progs
+  ! has_cases_of file_systems || [[ ! -c /dev/mapper/control ]] || tools/apt.sh /sbin/lvm=lvm2
   ! has_cases_of upgrade || WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/support/earlier_release.sh 78575291)}"
   ! has_cases_of ocf || tests/packages/image.sh --download ocf resource-agents
   export WITHOUT_MEMBERS UNIT_CASE_LAYERS="${layers[*]}"

@@ -11,8 +11,10 @@ source tests/packages/hosts.sh
 source tests/packages/unit_cases/machines.sh
 # shellcheck source=tests/packages/unit_cases/operator.sh
 source tests/packages/unit_cases/operator.sh
+# shellcheck source=tests/packages/unit_cases/varied_disks.sh
+source tests/packages/unit_cases/varied_disks.sh
 trap 'show_failure "${BASH_SOURCE[0]##*/}:${LINENO} (${FUNCNAME[*]:-} ${BASH_LINENO[*]}): ${BASH_COMMAND}"' ERR
-trap remove_machines EXIT
+trap 'remove_volumes; remove_machines' EXIT
 
 readonly DIRECTORY=tests/packages/unit_cases/cases
 

@@ -58,6 +58,10 @@ export class FileSystem {
   /** For how long an unmount writes after its path is gone. */
   flushMs = 0;
   flushedAt = 0;
+  /** Until the kernel has let go of it. */
+  isShutDown = false;
+  isMissing = false;
+  readonly activity = { inFlight: 0, completed: 0, written: 0 };
   readonly paths = new Set<string>();
 }
 
@@ -144,6 +148,7 @@ class Unit {
     host.record("start", name);
     this.#work(startMs, file.TimeoutStartUSec, () => {
       if (file.failsToStart) return this.#end("exit-code");
+      if (isMount(name) && !host.findDisk(file.What)) host.fileSystem(file.What).isShutDown = false;
       if (isMount(name)) host.fileSystem(file.What).paths.add(mountPointOf(name));
       this.hasProcesses = leavesProcesses;
       Object.assign(state, {
@@ -345,6 +350,42 @@ export class Systemd implements UnitSystem {
       : undefined;
   }
 
+  mountAt(path: string): ReturnType<UnitSystem["mountAt"]> {
+    const [source] = [...this.#fileSystems].findLast(([, { paths }]) => paths.has(path)) ?? [];
+    return source === undefined ? undefined : { type: "ext4", source };
+  }
+
+  /** No link moves here. tests/packages/disk_states.ts tests the real one, and those that follow. */
+  rememberDisk(): void {}
+
+  findWrongMount(disk: string, path: string): ReturnType<UnitSystem["findWrongMount"]> {
+    const source = this.mountAt(path)?.source ?? disk;
+    return source === disk
+      ? undefined
+      : { source, isCovering: this.fileSystem(disk).paths.has(path) };
+  }
+
+  isDeviceMissing(source: string): boolean {
+    return this.fileSystem(source).isMissing;
+  }
+
+  inspectDisk(source: string): ReturnType<UnitSystem["inspectDisk"]> {
+    const usual = { parentId: 0, number: "8:16", type: "ext4", isReadOnly: false };
+    const mounts = this.findDisk(source)?.paths.map((path, id) => ({
+      ...usual,
+      id,
+      path,
+      source,
+      fileSystemOptions: ["rw"],
+    }));
+    const devices = [{ device: source, ...this.fileSystem(source).activity }];
+    return mounts && { mounts, visible: mounts[0], devices };
+  }
+
+  isShutDown({ source }: { source: string }): Promise<boolean> {
+    return Promise.resolve(this.fileSystem(source).isShutDown);
+  }
+
   /** tests/packages/disks.ts tests the real one. */
   async releaseDisk(
     source: string,
@@ -441,6 +482,7 @@ export class Systemd implements UnitSystem {
       { name, file },
     ) =>
       `Name=${name}\nOwner=/conf\nIsOwn=yes\nNoAuto=${/noauto/.exec(file.Options ?? "") ?? ""}\n` +
+      `PulledIn=${namedUnits(file.Requires, file.Wants).join(" ")}\n` +
       file.dropIn!.replace(/^(?=[^#])/gm, "DropIn=")
     );
     return ["Host=yes\nCanKill=yes\nHasRoot=yes", ...blocks].join("\n\n");

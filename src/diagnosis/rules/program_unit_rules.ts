@@ -58,6 +58,22 @@ const TOLERATED = { severity: "warning", isTolerated: true, isLong: true } as co
 
 export const UNIT_PROBLEM_RULES: readonly Rule[] = [
   rule({
+    name: "disk-stalled",
+    severity: "critical",
+    when: (snapshot) => describeProblems(snapshot, "stalled"),
+    sentence: (facts) => `A disk does not answer: ${facts}`,
+    advice: () =>
+      "Read the kernel log of that host, and repair the storage or the paths to it. This alone causes no failover",
+  }),
+  rule({
+    name: "disk-missing",
+    severity: "warning",
+    when: (snapshot) => describeProblems(snapshot, "missing"),
+    sentence: (facts) => `A standby could not mount its disk: ${facts}`,
+    advice: () =>
+      "Attach the disk to that host, or correct /etc/fstab there. If a unit provides the device, list it before the mount",
+  }),
+  rule({
     name: "unit-escaped",
     ...TOLERATED,
     when: (snapshot) => describeProblems(snapshot, "escaped"),

@@ -1,6 +1,7 @@
 /** The members of the list on this host, as daemon, guard and `masterd release` all see them. */
 
 import { quoted } from "../../base/text/shell_word.ts";
+import { DiskHealth } from "./disk_health.ts";
 import { DROP_IN, requiresGate } from "./drop_in.ts";
 import { Gates } from "./gate.ts";
 import { type Member, memberOf, type Survey, surveyUnits } from "./members.ts";
@@ -14,7 +15,7 @@ import {
   type UnitProperties,
 } from "./systemctl.ts";
 import { mountPointOf } from "./unit_name.ts";
-import type { HeldDisk } from "./unit_status.ts";
+import type { HeldDisk, UnitFailure } from "./unit_status.ts";
 
 export class HostUnits implements Survey {
   readonly gates: Gates;
@@ -22,6 +23,7 @@ export class HostUnits implements Survey {
   units: Survey["units"] = new Map();
   vital: Survey["vital"] = new Map();
   #members: readonly Member[] | undefined;
+  readonly #health = new Map<string, DiskHealth>();
 
   constructor(readonly listed: readonly string[], readonly system: UnitSystem = LINUX) {
     this.gates = new Gates(listed, system);
@@ -60,14 +62,55 @@ export class HostUnits implements Survey {
     return [...this.heldDisks, ...this.freedDisks];
   }
 
+  /** The mounts that have a disk, in the order of their start. */
+  get disks(): { unit: string; source: string; health: DiskHealth }[] {
+    return this.members.flatMap(({ name: unit, disk: source }) => {
+      if (source === undefined) return [];
+      if (!this.#health.has(source)) this.#health.set(source, new DiskHealth(source, this.system));
+      return [{ unit, source, health: this.#health.get(source)! }];
+    });
+  }
+
+  /** Among the first listed units. Never rejects. */
+  async findFailedDisks(count = this.listed.length): Promise<(UnitFailure & { source: string })[]> {
+    const disks = this.disks.filter(({ unit }) => this.listed.indexOf(unit) < count);
+    const found = await Promise.all(disks.map(async ({ unit, source, health }) => {
+      const fact = await health.findFailure();
+      return fact ? [{ unit, source, error: `${unit} has failed: ${fact}` }] : [];
+    }));
+    return found.flat();
+  }
+
+  /** systemd calls a mount active whatever is mounted there. `detail` continues a sentence that begins with the unit. */
+  findWrongMounts(count = this.listed.length): { unit: string; detail: string }[] {
+    return this.disks.flatMap(({ unit, source }) => {
+      const path = mountPointOf(unit);
+      const wrong = this.listed.indexOf(unit) < count && this.system.findWrongMount(source, path);
+      if (!wrong) return [];
+      return [{
+        unit,
+        detail: `shows ${wrong.source} instead of ${source}; run umount ${quoted(path)}`,
+      }];
+    });
+  }
+
+  /** Whether its path has only another file system, which must stay, and nothing of its own disk is left to release. */
+  isForeign(member: Member): boolean {
+    const { name, disk } = member;
+    return disk !== undefined &&
+      this.system.findWrongMount(disk, mountPointOf(name))?.isCovering === false &&
+      !(this.isLastMountOfDisk(member) && this.system.findDisk(disk));
+  }
+
   member(name: string): Member {
     return this.members.find((member) => member.name === name)!;
   }
 
   /** Whether the kernel shows processes of a service, or the file system of a mount. */
-  isPresent({ name, kind, disk, instances }: Member): boolean {
+  isPresent(member: Member): boolean {
+    const { name, kind, disk, instances } = member;
     if (kind !== "mount") return this.system.hasProcesses(instances ?? name);
-    return this.system.isMounted(mountPointOf(name)) ||
+    return this.system.isMounted(mountPointOf(name)) && !this.isForeign(member) ||
       disk !== undefined && this.system.findDisk(disk) !== undefined;
   }
 
@@ -138,19 +181,20 @@ export class HostUnits implements Survey {
     const known = this.#members?.find((member) => member.name === name);
     const source = known && !isUnitStopped(unit)
       ? known.disk
-      : blockSourceOf(isUnitStopped(unit) ? unit : await this.#readMountUnit(name, signal));
+      : blockSourceOf(isUnitStopped(unit) ? unit : await this.readMountUnit(name, signal));
     // Each time, because the boot can mount a file system of the host after the master has started.
     for (const path of source && this.system.findDisk(source)?.paths || []) {
       if (path === "/") return undefined;
       if (this.listed.map(mountPointOf).includes(path)) continue;
-      const other = await this.#readMountUnit(path, signal);
+      const other = await this.readMountUnit(path, signal);
       if (blockSourceOf(other) && !/\bnoauto\b/.test(other.Options ?? "")) return undefined;
     }
+    if (source) this.system.rememberDisk(source, { path: mountPointOf(name) });
     return source;
   }
 
   /** Empty for a mount that somebody has made by hand. */
-  async #readMountUnit(nameOrPath: string, signal: AbortSignal): Promise<UnitProperties> {
+  async readMountUnit(nameOrPath: string, signal: AbortSignal): Promise<UnitProperties> {
     const { run } = this.system;
     const [unit] = await showUnits([nameOrPath], { names: "FragmentPath,Transient", run, signal });
     if (!unit!.FragmentPath || unit!.Transient === "yes") return {};

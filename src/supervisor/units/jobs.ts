@@ -92,6 +92,7 @@ export class UnitJobs {
   ): Promise<StopResult> {
     const { name, kind, instances } = member;
     const host = this.#host;
+    if (host.isForeign(member)) return "stopped";
     let unit: UnitProperties = {};
     const overdue = await this.#limit({ unit: name, kind: "stopping" }, {
       act: async (signal) => void (unit = await this.#stop(member, signal)),
@@ -129,7 +130,9 @@ export class UnitJobs {
       !isListed(one) && typeOf(one.name) === "socket"
     );
     const argv = ["systemctl", "start", "--", ...sockets.map(({ name }) => name), name];
+    const disk = member.disk && !system.isMounted(mountPointOf(name)) && member.disk;
     const error = await system.run(argv, signal).then(() => undefined, describeError);
+    if (disk && !error) system.rememberDisk(disk, { path: mountPointOf(name), isNew: true });
     const isShown = kind === "mount"
       ? system.isMounted(mountPointOf(name))
       : kind === "daemon" && system.hasProcesses(name);

@@ -16,8 +16,9 @@ import {
 } from "./jobs.ts";
 import { isListed, type Member, startsAtBoot, triggersOf } from "./members.ts";
 import { isSettled, isUnitStopped, unitCondition } from "./systemctl.ts";
-import { type StartedUnit, type UnitFailure, UnitMonitor } from "./unit_monitor.ts";
+import { type StartedUnit, UnitMonitor } from "./unit_monitor.ts";
 import { typeOf } from "./unit_name.ts";
+import type { UnitFailure } from "./unit_status.ts";
 
 interface SequenceOptions {
   host: HostUnits;
@@ -136,6 +137,9 @@ export class UnitSequence {
     let own: StartFailure | undefined;
     let earlier: UnitFailure | undefined;
     const start = async (signal: AbortSignal): Promise<void> => {
+      // A hook or an earlier unit may have mounted something since the survey.
+      const [wrong] = host.findWrongMounts(this.started.length + 1);
+      if (wrong) throw new Error(`${wrong.unit} ${wrong.detail}`);
       host.gates.open(unit, environment);
       own = await jobs.start(host.member(unit), signal);
     };

@@ -1,13 +1,36 @@
 /** The host on which units run. Tests replace it with a stand-in. */
 
 import { delegatedCgroup, isPopulated, killCgroup } from "../../os/cgroup.ts";
+import {
+  countErrors,
+  type DeviceActivity,
+  isShutDown,
+  readActivity,
+} from "../../os/file_system_state.ts";
 import { ignoreMissing, listDirectory } from "../../os/files.ts";
 import { listKernelDirectory, readKernelFile } from "../../os/libc.ts";
-import { findBlockDevice, hasActiveFileSystem, mountsOf, readMounts } from "../../os/mounts.ts";
+import {
+  hasActiveFileSystem,
+  isDeviceMissing,
+  type Mount,
+  mountsAt,
+  mountsOf,
+  readMounts,
+} from "../../os/mounts.ts";
 import { readProcess } from "../../os/processes.ts";
+import { deviceOfDisk, findWrongMount, rememberDisk } from "./disk_identity.ts";
 import { releaseDisk } from "./disk_release.ts";
 import { dropInPath, RUN_DIRECTORY, UNIT_DIRECTORY } from "./drop_in.ts";
 import { outputOf, type Run } from "./systemctl.ts";
+
+/** A file system that the kernel has. */
+export interface DiskState {
+  mounts: readonly Mount[];
+  /** One of them that no other mount covers. */
+  visible?: Mount;
+  errors?: number;
+  devices: readonly DeviceActivity[];
+}
 
 /** The synchronous functions ask only the kernel. They need no process and no disk, and work while systemd hangs. */
 export interface UnitSystem {
@@ -26,8 +49,14 @@ export interface UnitSystem {
   /** The cgroup of a process; undefined if it has ended. */
   cgroupOf(pid: number): string | undefined;
   isMounted(path: string): boolean;
-  /** The device that the source of a mount leads to, and its mount points, while the kernel has its file system. */
+  mountAt(path: string): Pick<Mount, "type" | "source"> | undefined;
+  /** The device that the source of a mount stands for, and its mount points, while the kernel has its file system. */
   findDisk(source: string): { device: string; paths: string[] } | undefined;
+  rememberDisk: typeof rememberDisk;
+  findWrongMount: typeof findWrongMount;
+  isDeviceMissing: typeof isDeviceMissing;
+  inspectDisk(source: string): DiskState | undefined;
+  isShutDown: typeof isShutDown;
   releaseDisk: typeof releaseDisk;
   /** The units that have a drop-in file of any cluster. */
   protectedUnits(): Promise<string[]>;
@@ -46,11 +75,24 @@ export const LINUX: UnitSystem = {
     return readProcess(pid)?.hasMemory ? /^0::(.*)/m.exec(text)?.[1] : undefined;
   },
   isMounted: (path) => readMounts().some((mount) => mount.path === path),
+  mountAt: (path) => mountsAt(path).at(-1),
   findDisk(source) {
-    const device = findBlockDevice(source);
+    const device = deviceOfDisk(source);
     if (device === undefined || !hasActiveFileSystem(device)) return undefined;
     return { device: `/dev/${device.name}`, paths: mountsOf(device).map(({ path }) => path) };
   },
+  rememberDisk,
+  findWrongMount,
+  isDeviceMissing,
+  inspectDisk(source) {
+    const device = deviceOfDisk(source);
+    if (device === undefined || !hasActiveFileSystem(device)) return undefined;
+    const all = readMounts();
+    const mounts = mountsOf(device, all);
+    const visible = mounts.find((mount) => mountsAt(mount.path, all).at(-1) === mount);
+    return { mounts, visible, errors: countErrors(device), devices: readActivity(device) };
+  },
+  isShutDown,
   releaseDisk,
   async protectedUnits() {
     const units: string[] = [];

@@ -1,6 +1,6 @@
 /** Follows the started units of a leader, and tells a failure from a restart or reload by an operator. */
 
-import { abandonAfter } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { delay, untilTickMs } from "../../base/async/delay.ts";
 import { LatestValue } from "../../base/async/latest_value.ts";
 import { monotonicNow } from "../../base/clock.ts";
@@ -12,12 +12,7 @@ import { isLimitedBySystemd, QUERY_TIMEOUT_MS } from "./jobs.ts";
 import { triggersOf } from "./members.ts";
 import { showUnits, STATE, unitCondition, type UnitProperties } from "./systemctl.ts";
 import { isMount, mountPointOf, typeOf } from "./unit_name.ts";
-import type { UnitStep } from "./unit_status.ts";
-
-export interface UnitFailure {
-  unit: string;
-  error: string;
-}
+import type { UnitFailure, UnitStep } from "./unit_status.ts";
 
 /** A listed unit that this leader has started. */
 export interface StartedUnit {
@@ -37,7 +32,7 @@ interface MonitorOptions {
 }
 
 const POLL_MS = 200;
-/** systemd is asked this often even if the kernel shows no change. */
+/** systemd and the file systems are asked this often even if the kernel shows no change. */
 const QUERY_INTERVAL_MS = 5000;
 /** For how long systemd may explain that a daemon has no process. */
 const EXPLANATION_MS = 3000;
@@ -68,7 +63,7 @@ export class UnitMonitor implements OutsideChanges {
     return unit && { unit: unit.name, kind, forMs: Math.round(monotonicNow() - unit.since) };
   }
 
-  /** Returns the first unit that has ended. Rejects only with the signal's reason. */
+  /** Returns the first unit that has ended, or whose file system has failed. Rejects only with the signal's reason. */
   async untilFailure(signal: AbortSignal): Promise<UnitFailure> {
     let seen = "";
     let askedAt = -Infinity;
@@ -95,6 +90,15 @@ export class UnitMonitor implements OutsideChanges {
           (empty.includes(unit) && wasEmpty.includes(unit) && "has no process left");
         if (fact) return { unit: unit.name, error: `${unit.name} ${fact}` };
       }
+      // A question at the moment of an operator's unmount would fail it.
+      if (
+        this.#units.some((unit) => isMount(unit.name) && unitCondition(unit.state) !== "active")
+      ) continue;
+      const [failed] = await abortable(
+        this.#options.host.findFailedDisks(this.#units.length),
+        signal,
+      );
+      if (failed) return failed;
     }
   }
 

@@ -8,6 +8,11 @@ export interface UnitStatus {
   state: typeof UNIT_STATES[number];
 }
 
+export interface UnitFailure {
+  unit: string;
+  error: string;
+}
+
 /** The start or stop for which this master is waiting. The unit can also be one that depends on a listed one. */
 export interface UnitStep {
   unit: string;
@@ -21,8 +26,18 @@ export interface UnitStep {
  * - `outdated`: its drop-in file differs from what setup would write now.
  * - `escaped`: its main process is outside its cgroup.
  * - `stray`: it depends on a listed unit, and is active although this master does not run the units.
+ * - `stalled`: the device of this mount has requests in flight, and completes none.
+ * - `missing`: this standby lacks the device of this mount, and nothing would provide it at the start.
  */
-export const UNIT_PROBLEMS = ["unsafe", "unprotected", "outdated", "escaped", "stray"] as const;
+export const UNIT_PROBLEMS = [
+  "unsafe",
+  "unprotected",
+  "outdated",
+  "escaped",
+  "stray",
+  "stalled",
+  "missing",
+] as const;
 
 export interface UnitProblem {
   kind: typeof UNIT_PROBLEMS[number];

@@ -52,5 +52,6 @@ export const TABLE: Table = {
     service-down validation-failing
     drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe
     disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
+    disk-missing disk-stalled
   `.trim().split(/\s+/),
 };

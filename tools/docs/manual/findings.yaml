@@ -40,6 +40,18 @@ Program and addresses:
       package upgrade.
     remedy: >-
       Wait. If it lasts, read `journalctl -u UNIT` on the leader.
+  disk-stalled:
+    meaning: >-
+      The device of a listed mount has requests in flight, and has completed none for 30 s. This
+      alone causes no failover.
+    remedy: >-
+      Read the kernel log of that host, and repair the storage or the paths to it.
+  disk-missing:
+    meaning: >-
+      A standby lacks the device of a listed mount. A switchover to it needs `--force`.
+    remedy: >-
+      Attach the disk, or correct `/etc/fstab`. If a unit provides the device, list it before the
+      mount.
   unit-escaped:
     meaning: >-
       The main process of a program unit is outside the unit's cgroup, so it could survive a failover.

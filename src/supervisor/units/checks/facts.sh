@@ -36,6 +36,17 @@ unfenced_drbd() (
   done
 )
 
+# The units that start with a mount, or with its device, as for an encrypted one.
+pulled_in() {
+  systemctl show --value -p Requires,Wants,BindsTo -- "$1" | tr ' ' '\n' | sed 's/"//g; s/\\\\/\\/g' |
+    while TMOUT=0 read -r other; do
+      case ${other} in
+      *.device) systemctl show --value -p Requires,Wants -- "${other}" ;;
+      *) printf '%s\n' "${other}" ;;
+      esac
+    done
+}
+
 names_and_paths() {
   for unit; do
     printf '%s\n' "${unit}"
@@ -51,6 +62,11 @@ printf '%s\n' "${files}" | grep '@\.service' | while TMOUT=0 read -r file; do
   grep -E '^(Requires|Requisite|BindsTo|PartOf|RequiresMountsFor)=' "${file}" | grep -qwF "$(names_and_paths "$@")" &&
     printf '%s\n' "${file}"
 done | sed 's,\.d/[^/]*$,,; s,.*/,DependentTemplates=,'
+
+findmnt --fstab --nocanonicalize --noheadings --raw -o SOURCE,TARGET,OPTIONS | grep -E '[ ,]r?bind(,|$)' |
+  while TMOUT=0 read -r source target options; do
+    printf 'FstabBinds=%s\n' "${source} ${target} ${options} $(systemd-escape --path --suffix=mount -- "$(printf %b "${target}")")"
+  done
 
 for file in /etc/systemd/system/*.d/"${drop_in}"; do
   [ -e "${file}" ] || continue
@@ -70,6 +86,7 @@ for unit; do
     echo "Automount=$(systemctl show --value -p LoadState -- "${unit%.mount}.automount")"
     # The next boot applies an edit that systemd has not read yet.
     echo "FstabOptions=$(findmnt --fstab --nocanonicalize --noheadings --first-only -o OPTIONS --mountpoint "$(path_of "${unit}")")"
+    pulled_in "${unit}" | sed 's/^/PulledIn=/'
     if [ -e /etc/drbd.conf ]; then echo "UnfencedDrbd=$(unfenced_drbd "${unit}")"; fi
     ;;
   esac

@@ -1,7 +1,9 @@
 /** Decides from what systemd shows whether the units of the program can fail over safely. */
 
 import { basename } from "node:path";
+import { unescape } from "node:querystring";
 import { quoted } from "../../../base/text/shell_word.ts";
+import { isBelow } from "../../../os/mounts.ts";
 import type { Argv } from "../../command_options.ts";
 import { DROP_IN, dropInPath, protectableMembers } from "../drop_in.ts";
 import { isDiskCheck, isListed, type Member } from "../members.ts";
@@ -41,6 +43,16 @@ export function hostRefusal({ host }: UnitFacts): string | undefined {
   }
 }
 
+/** The risks that setup accepts, and that no change of a unit ends. */
+export function unitWarnings({ members, units }: UnitFacts): string[] {
+  return members.filter(({ name }) => isMount(name) && units.get(name)?.Type === "zfs").map((
+    { name },
+  ) =>
+    `${name} is on ZFS, so masterd does not check its pool, free it by force, or wait until another host has released it; ` +
+    "use a watchdog or fencing (docs/disks.md#zfs)"
+  );
+}
+
 export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {
   return protectableMembers(facts).flatMap((member): Refusal[] => {
     const { name, anchor } = member;
@@ -51,7 +63,8 @@ export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {
         (isMount(name) ? ofMount(unit, plan) : ofService(unit, { ...plan, member })) ??
         ofDependencies(unit, plan));
     if (strict) return [{ unit: name, detail: strict }];
-    const detail = ofVitalUnits(name, facts) ?? ofIdentity(unit) ?? ofContainers(unit, plan) ??
+    const detail = ofBindMounts(name, facts, plan) ?? ofVitalUnits(name, facts) ??
+      ofIdentity(unit) ?? ofContainers(unit, plan) ??
       ofControl(unit, member) ?? ofReplication(unit, plan) ??
       (isTolerated ? undefined : ofNewUnit(unit, member));
     if (detail === undefined) return [];
@@ -96,6 +109,38 @@ function ofContainers(
     : `${engine} rm --force ${engine === "podman" ? "--ignore --time 0 " : ""}${container}`;
   return `uses ${client}, so its containers can outlive its cgroup and systemctl stop; kill them with --after-stop '${hook}' ${HOOK_KEY}` +
     (engine === "podman" ? ", or run them with --cgroups=split" : "");
+}
+
+/** The boot of a standby skips the listed mount, and binds the empty directory below it. */
+function ofBindMounts(name: string, { host }: UnitFacts, { units }: UnitPlan): string | undefined {
+  if (!isMount(name)) return undefined;
+  // findmnt writes \x20 where fstab has \040.
+  const decoded = (text: string): string =>
+    unescape(text.replaceAll("%", "%25").replaceAll("\\x", "%"));
+  const field = (text: string): string =>
+    decoded(text).replace(
+      /[ \t\n\\]/g,
+      (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`,
+    );
+  const startsIt = (option: string): boolean =>
+    /^(?:auto$|x-systemd\.(?:automount|wanted-by|required-by))/.test(option);
+  const remedies = (host.FstabBinds?.split("\n") ?? []).flatMap((line) => {
+    const [source = "", target = "", text = "", unit = ""] = line.split(" ");
+    const options = text.split(",");
+    const isManual = options.includes("noauto") && !options.some(startsIt);
+    if (isManual || units.includes(unit) || !isBelow(decoded(source), mountPointOf(name))) {
+      return [];
+    }
+    const kept = options.filter((one) => !startsIt(one) && one !== "noauto" && one !== "nofail");
+    const right = [source, target, "none", [...kept, "noauto"].join(), "0", "0"].map(field).join(
+      " ",
+    );
+    return [`change its line to '${right}', and list ${unit} after ${name}`];
+  });
+  if (remedies.length === 0) return undefined;
+  return `has a bind mount in /etc/fstab that would show an empty directory after a failover; ${
+    remedies.join("; ")
+  }`;
 }
 
 /** Without fencing or a quorum, DRBD lets a stale replica be promoted. */

@@ -18,10 +18,12 @@ import type { StartedUnit } from "../unit_monitor.ts";
 import { typeOf } from "../unit_name.ts";
 import type { UnitProblem } from "../unit_status.ts";
 import { readUnitFacts } from "./facts.ts";
+import { findOccupiedPath, mountsWithoutProvider } from "./mount_checks.ts";
 import { type UnitPlan, unitRefusals } from "./refusals.ts";
 
 export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "drbd" | "savedPaths"> {
   confDir: string;
+  hasBeforeStart?: boolean;
 }
 
 export interface Obstacle {
@@ -40,6 +42,9 @@ export class UnitWatch {
   readonly #host: HostUnits;
   readonly #options: WatchedSetup & { holdings: () => Holdings };
   #review: { version: string; at: number; problems: UnitProblem[] } | undefined;
+  /** The mounts whose device must exist on a standby, too. */
+  #needingDevice: readonly string[] = [];
+  #wrongMounts: UnitProblem[] = [];
   /** The units that systemd had called active. That says nothing once the holdings have another run. */
   #active: { names: string[]; run: Holdings["run"] } | undefined;
 
@@ -61,7 +66,7 @@ export class UnitWatch {
 
   problems(started: readonly StartedUnit[]): UnitProblem[] {
     const { members, units, system } = this.#host;
-    const problems = [...this.#review?.problems ?? []];
+    const problems = [...this.#review?.problems ?? [], ...this.#diskProblems()];
     const isIdle = holdsNothing(this.#options.holdings());
     for (
       const member of members.filter(({ name }) => typeOf(name) === "service" && !isDiskCheck(name))
@@ -93,7 +98,12 @@ export class UnitWatch {
     const survey = async (signal: AbortSignal): Promise<string | undefined> => {
       for (;; await delay(RETRY_MS, { signal })) {
         try {
-          return await this.#survey(signal);
+          const reason = await this.#survey(signal);
+          if (reason) return `${reason}; run masterd install-units`;
+          const occupied = await this.#findOccupiedPath(signal);
+          return occupied
+            ? `${occupied.reason}; run ${occupied.command} on that host`
+            : this.#strayDisk();
         } catch (error) {
           lastError = error;
         }
@@ -103,10 +113,7 @@ export class UnitWatch {
       act: "Asking systemd",
       timeoutMs: PATIENCE_MS,
       signal,
-    }).then(
-      (reason) => reason ? `${reason}; run masterd install-units` : this.#strayDisk(),
-      (error) => `cannot read the units: ${describeError(lastError ?? error)}`,
-    );
+    }).catch((error) => `cannot read the units: ${describeError(lastError ?? error)}`);
     signal.throwIfAborted();
     if (problem) throw new CommandStartError(problem, { problem: "command", isPermanent: true });
   }
@@ -115,6 +122,8 @@ export class UnitWatch {
   async check(signal: AbortSignal): Promise<Obstacle | undefined> {
     const { run } = this.#options.holdings();
     const isFirst = this.#active === undefined;
+    this.#host.disks.forEach(({ health }) => health.noteActivity());
+    this.#wrongMounts = this.#host.findWrongMounts().map((one) => ({ kind: "unsafe", ...one }));
     const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
     const reason = await abandonAfter((signal) => this.#survey(signal), limit);
     if (reason) return { reason, advice: "Run `masterd install-units`" };
@@ -132,6 +141,8 @@ export class UnitWatch {
           advice: "Install or repair it there, and run `systemctl daemon-reload`",
         };
     }
+    const occupied = await abandonAfter((signal) => this.#findOccupiedPath(signal), limit);
+    if (occupied) return { reason: occupied.reason, advice: `Run \`${occupied.command}\` there` };
     // A daemon that has just started may have to take over.
     if (!isFirst) {
       await abandonAfter((signal) => this.#reviewChanges(signal), {
@@ -139,6 +150,28 @@ export class UnitWatch {
         timeoutMs: PATIENCE_MS,
       });
     }
+  }
+
+  #diskProblems(): UnitProblem[] {
+    const { disks, system } = this.#host;
+    const stalls = disks.flatMap(({ unit, health }) => health.findStalls(unit));
+    if (!holdsNothing(this.#options.holdings())) return [...stalls, ...this.#wrongMounts];
+    const missing = disks
+      .filter(({ unit, source }) =>
+        this.#needingDevice.includes(unit) && system.isDeviceMissing(source)
+      )
+      .map(({ unit, source }): UnitProblem => ({
+        kind: "missing",
+        unit,
+        detail: `needs ${source}, which does not exist`,
+      }));
+    return [...stalls, ...missing];
+  }
+
+  async #findOccupiedPath(signal: AbortSignal): ReturnType<typeof findOccupiedPath> {
+    const isIdle = (): boolean => holdsNothing(this.#options.holdings());
+    const found = isIdle() ? await findOccupiedPath(this.#host, signal) : undefined;
+    return isIdle() ? found : undefined;
   }
 
   /** A mount from before this term has cached what another leader has changed since, and would write that back. */
@@ -165,7 +198,7 @@ export class UnitWatch {
     const [version, at] = [await this.#version(), monotonicNow()];
     if (version === this.#review?.version && at - this.#review.at < REVIEW_INTERVAL_MS) return;
     const { listed, system } = this.#host;
-    const { confDir } = this.#options;
+    const { confDir, drbd, hasBeforeStart } = this.#options;
     const facts = await readUnitFacts(listed, { confDir, run: system.run, signal });
     const problems = unitRefusals(facts, { ...this.#options, units: listed })
       .map(({ unit, detail }): UnitProblem => ({ kind: "unsafe", unit, detail }));
@@ -185,6 +218,7 @@ export class UnitWatch {
         problems.push({ kind: "outdated", unit, detail: "has an outdated drop-in file" });
       }
     }
+    this.#needingDevice = drbd || hasBeforeStart ? [] : mountsWithoutProvider(listed, facts);
     this.#review = { version, at, problems };
   }
 

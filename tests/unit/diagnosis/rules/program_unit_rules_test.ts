@@ -17,9 +17,10 @@ import {
 const units = [{ name: "db.service", state: "failed" } as const];
 
 Deno.test("no problem that 0.4.0 can leave stops an upgrade, but a listed unit on a standby does", () => {
-  const unitProblems = UNIT_PROBLEMS.map((kind) => ({ kind, unit: "x.service", detail: "is odd" }));
+  const kinds = UNIT_PROBLEMS.filter((kind) => kind !== "stalled" && kind !== "missing");
+  const unitProblems = kinds.map((kind) => ({ kind, unit: "x.service", detail: "is odd" }));
   const left = applyRules(cluster(withStandby({ status: { unitProblems } })));
-  assert.equal(left.findings.length, UNIT_PROBLEMS.length);
+  assert.equal(left.findings.length, kinds.length);
   assert.deepEqual(left.obstacles, []);
   const stray = withStandby({
     status: { unitProblems },

@@ -742,6 +742,20 @@ export const SITUATIONS: readonly [
     /srv.mount on b$/,
   ],
   [
+    "disk-stalled",
+    withStandby({
+      status: { unitProblems: [{ kind: "stalled", unit: "x.mount", detail: "is odd" }] },
+    }),
+    /: on b, x.mount is odd$/,
+  ],
+  [
+    "disk-missing",
+    withStandby({
+      status: { unitProblems: [{ kind: "missing", unit: "x.mount", detail: "is odd" }] },
+    }),
+    /: on b, x.mount is odd$/,
+  ],
+  [
     "unit-escaped",
     withStandby({
       status: { unitProblems: [{ kind: "escaped", unit: "x.service", detail: "is odd" }] },

@@ -3,6 +3,7 @@ import {
   type Refusal,
   type UnitPlan,
   unitRefusals,
+  unitWarnings,
 } from "../../../../src/supervisor/units/checks/refusals.ts";
 import { memberOf } from "../../../../src/supervisor/units/members.ts";
 import type { UnitProperties } from "../../../../src/supervisor/units/systemctl.ts";
@@ -29,7 +30,7 @@ function refusalOf(
   };
   const unit: UnitProperties = { ...usual, ...properties };
   const facts = {
-    host: {},
+    host: { FstabBinds: unit.FstabBinds },
     members: [memberOf(name, { unit, anchor: name === PART ? SERVICE : name })],
     units: new Map([[SERVICE, {}], [name, unit]]),
     vital: new Map(unit.RequiredBy ? [[unit.RequiredBy, name]] : []),
@@ -98,4 +99,30 @@ Deno.test("unitRefusals() tolerates what a cluster of 0.4.0 already runs", () =>
 Deno.test("unitRefusals() accepts a mount on the resource of the key, and tolerates an existing one on another", () => {
   assert.equal(refusalOf(MOUNT, { UnfencedDrbd: "r0" }, { drbd: "r0" }), undefined);
   assert.ok(refusalOf(MOUNT, { UnfencedDrbd: "r0", IsOwn: "yes" })?.isTolerated);
+});
+
+Deno.test("unitRefusals() corrects a bind mount that the boot would make from a listed disk", () => {
+  const FstabBinds = "/srv/db/a\\x20b /opt bind,ro,nofail opt.mount";
+  const { detail, isTolerated } = refusalOf(MOUNT, { FstabBinds })!;
+  assert.match(
+    detail,
+    /'\/srv\/db\/a\\040b \/opt none bind,ro,noauto 0 0', and list opt.mount after/,
+  );
+  assert.equal(isTolerated, false);
+  assert.equal(refusalOf(MOUNT, { FstabBinds, IsOwn: "yes" })!.isTolerated, true);
+  for (const FstabBinds of ["/srv/db2 /opt bind opt.mount", "/srv/db /opt bind,noauto opt.mount"]) {
+    assert.equal(refusalOf(MOUNT, { FstabBinds }), undefined);
+  }
+});
+
+Deno.test("unitWarnings() advises a watchdog or fencing for ZFS", () => {
+  const warningsOf = (Type: string): string =>
+    unitWarnings({
+      host: {},
+      members: [memberOf(MOUNT)],
+      units: new Map([[MOUNT, { Type }]]),
+      vital: new Map(),
+    }).join();
+  assert.match(warningsOf("zfs"), /is on ZFS.*watchdog or fencing/);
+  assert.equal(warningsOf("xfs"), "");
 });
