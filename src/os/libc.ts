@@ -56,8 +56,10 @@ const SYMBOLS = {
   openInBackground: inBackground("open", "buffer", "i32", "u32"),
   pollInBackground: inBackground("poll", "buffer", "usize", "i32"),
   readInBackground: inBackground("read", "i32", "buffer", "usize"),
+  statfsInBackground: inBackground("statfs", "buffer", "buffer"),
   statvfsInBackground: inBackground("statvfs", "buffer", "buffer"),
   statxInBackground: inBackground("syscall", "i64", "i32", "buffer", "i32", "u32", "buffer"),
+  syscallInBackground: inBackground("syscall", "i64", "i32", "i32", "i32"),
   writeInBackground: inBackground("write", "i32", "buffer", "usize"),
 } as const;
 

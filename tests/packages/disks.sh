@@ -10,4 +10,4 @@ tools/apt.sh mkfs.ext4=e2fsprogs mkfs.xfs=xfsprogs mkfs.btrfs=btrfs-progs
 # The mounts are first cut off from this machine's, and then shared as under systemd. The shell stays as PID 1.
 exec unshare --pid --fork --kill-child --mount-proc --propagation private \
   bash -c 'mount --make-rshared / && "$@"; exit' masterd-disks \
-  tools/deno.sh test --no-check --allow-all tests/packages/disks.ts "$@"
+  tools/deno.sh test --no-check --fail-fast --allow-all tests/packages/disks.ts "$@"

@@ -8,10 +8,12 @@ import { outputOf } from "../../src/supervisor/units/systemctl.ts";
 import { HookMounts } from "../../src/supervisor/workload/hook_mounts.ts";
 import { runAfterStop } from "../../src/supervisor/workload/hooks.ts";
 import { recordedLog } from "../support/recorded_log.ts";
-import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 
 assert.match(Deno.readTextFileSync("/proc/1/cmdline"), /masterd-disks/, "run this with disks.sh");
+
+/** A release that cannot succeed may use all its time. */
+const LIMIT_MS = 30_000;
 
 /** A directory in memory, in which a new file system is mounted on `disk`. */
 class Disk implements AsyncDisposable {
@@ -35,14 +37,18 @@ class Disk implements AsyncDisposable {
 
   async sh(script: string): Promise<string> {
     const argv = ["bash", "-ec", `cd "$0"; ${script}`, this.root];
-    return (await outputOf(argv, AbortSignal.timeout(TEST_TIMEOUT_MS))).trim();
+    return (await outputOf(argv, AbortSignal.timeout(LIMIT_MS))).trim();
   }
 
   /** Returns the PID of a script, once it has become `sleep`. */
-  async start(script: string): Promise<number> {
+  async start(script: string, state = "S"): Promise<number> {
     const pid = Number(await this.sh(`(${script} infinity) &>/dev/null & echo $!`));
     this.#pids.push(pid);
-    await until(() => Deno.readTextFile(`/proc/${pid}/stat`), (stat) => stat.includes("(sleep) S"));
+    await until(
+      () => Deno.readTextFile(`/proc/${pid}/stat`),
+      (stat) => stat.includes(`(sleep) ${state}`),
+      { limitMs: LIMIT_MS },
+    );
     return pid;
   }
 
@@ -57,7 +63,7 @@ class Disk implements AsyncDisposable {
   }
 
   release(options: Partial<DiskReleaseOptions> = {}): Promise<string | undefined> {
-    const [path, signal] = [`${this.root}/disk`, AbortSignal.timeout(TEST_TIMEOUT_MS)];
+    const [path, signal] = [`${this.root}/disk`, AbortSignal.timeout(LIMIT_MS)];
     return releaseDisk(this.device, {
       path,
       isLast: true,
@@ -75,14 +81,24 @@ class Disk implements AsyncDisposable {
     assert.ok(this.#pids.every(LINUX.isAlive));
   }
 
-  async assertFreed({ victims = [] as number[], isForced = true } = {}): Promise<void> {
+  async assertFreed(
+    { victims = [] as number[], isForced = true, hasMore = false } = {},
+  ): Promise<void> {
     assert.equal(await this.release({ isForced }), undefined);
     await this.sh(`perl -MFcntl -e 'sysopen F, "${this.device}", O_EXCL or die $!'`);
     assert.equal(LINUX.findDisk(this.device), undefined);
-    await until(() => victims.some(LINUX.isAlive), (isAlive) => !isAlive);
+    await until(() => victims.some(LINUX.isAlive), (isAlive) => !isAlive, { limitMs: LIMIT_MS });
     assert.deepEqual(this.#pids.filter((pid) => !LINUX.isAlive(pid)), victims);
     const logged = this.log.lines.flatMap((line) => /killed.* pid=(\d+)/.exec(line)?.[1] ?? []);
-    assert.deepEqual(logged.sort(), victims.map(String).sort());
+    if (hasMore) assert.ok(logged.length > victims.length);
+    else assert.deepEqual(logged.sort(), victims.map(String).sort());
+  }
+
+  /** Mounts it again after a release, without the processes so far. */
+  async reset(): Promise<void> {
+    this.#pids.splice(0).filter(LINUX.isAlive).forEach((pid) => Deno.kill(pid, "SIGKILL"));
+    this.log.lines.length = 0;
+    await this.sh(`rm -rf disk/*; mount ${this.device} disk; rm -rf disk/*; mkdir disk/dir`);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
@@ -100,17 +116,162 @@ const named = (pids: number[]): string[] => pids.slice(0, 3).map((pid) => `sleep
 
 function test(
   name: string,
-  body: (disk: Disk, type: string) => Promise<void>,
+  body: (disk: Disk, type: string, context: Deno.TestContext) => Promise<void>,
   types = ["ext4", "xfs", "btrfs"],
 ): void {
   for (const type of types) {
-    Deno.test(`${type}: ${name}`, async () => {
+    Deno.test(`${type}: ${name}`, async (context) => {
       await using disk = new Disk();
       await disk.create(type);
-      await body(disk, type);
+      await body(disk, type, context);
     });
   }
 }
+
+/** A script for `start()` that does what a shell cannot. */
+function perl(code: string): string {
+  return `exec perl -MSocket -e '${code}; $0 = "sleep"; sleep'`;
+}
+
+const [SYS_MMAP, SYS_EXIT] = Deno.build.arch === "aarch64" ? [222, 93] : [9, 60];
+const bound = (path: string): string =>
+  `socket S, AF_UNIX, SOCK_STREAM, 0; bind S, pack_sockaddr_un("${path}") or die`;
+
+/** Each script uses the disk in one way only. */
+const USERS: Record<string, string> = {
+  "a working directory": "cd disk; exec sleep",
+  "a root directory": perl('chroot "disk" or die'),
+  "a program": "cp /bin/sleep disk; exec disk/sleep",
+  "a file for reading": "touch disk/read; exec 3<disk/read sleep",
+  "a file for writing": "exec 3>disk/written sleep",
+  "a deleted file": "exec 3>disk/gone; rm disk/gone; exec sleep",
+  "an open directory": "exec 3<disk/dir sleep",
+  "a named pipe": "mkfifo disk/pipe; exec 3<>disk/pipe sleep",
+  "a mapping": perl(
+    `open F, "+>disk/map"; syscall(${SYS_MMAP}, 0, 1, 1, 1, fileno F, 0) != -1 or die; close F`,
+  ),
+  "a socket": perl(bound("$ENV{PWD}/disk/socket")),
+  "a deleted socket in another network": perl(`${bound("disk/old")}; unlink "disk/old"`).replace(
+    "exec",
+    "exec unshare --net",
+  ),
+  "a path of 5,000 bytes": perl(
+    'chdir "disk"; for (1 .. 25) { mkdir "x" x 200; chdir "x" x 200 } open F, ">f" or die; chdir "/"',
+  ),
+};
+
+interface Hold {
+  /** Scripts whose processes must be killed, and must survive. */
+  users?: string[];
+  idle?: string[];
+  /** The state of the users' first thread. */
+  state?: string;
+  /** Runs when they have started. */
+  script?: string;
+  /** Processes that they start are killed, too. */
+  hasMore?: boolean;
+  /** The release must advise such a command, which then frees the disk. */
+  advice?: RegExp;
+  types?: string[];
+}
+
+const SHUTDOWN = "xfs_io -xc shutdown disk";
+const LOOP = "truncate -s 8M disk/image; losetup --find disk/image";
+const SERVER = perl(`$SIG{CHLD} = "IGNORE"; $0 = "sleep";
+  while (1) { fork or do { chdir "disk/dir" and sleep 30; exit }; select undef, undef, undef, 0.01 }`);
+const ARRIVAL =
+  "until [ $(readlink /proc/*/cwd | grep -c $PWD/disk/dir) -gt 2 ]; do sleep 0.01; done";
+
+const HOLDS: Record<string, Hold> = {
+  ...Object.fromEntries(Object.entries(USERS).map(([name, user]) => [name, { users: [user] }])),
+  "a process without its first thread": {
+    users: [
+      perl(`use threads; chdir "disk"; $0 = "sleep"; async { sleep }; syscall ${SYS_EXIT}, 0`),
+    ],
+    state: "Z",
+  },
+  "a mount below": { script: "mount -t tmpfs tmpfs disk/dir" },
+  "all users after a shutdown": {
+    users: Object.values(USERS),
+    script: SHUTDOWN,
+    types: ["ext4", "xfs"],
+  },
+  "all users after a shutdown and a lazy unmount": {
+    users: Object.values(USERS),
+    script: `${SHUTDOWN}; umount --lazy --no-canonicalize $PWD/disk`,
+    types: ["xfs"],
+  },
+  "new users": { idle: [SERVER], script: ARRIVAL, hasMore: true },
+  "new users in a container": {
+    idle: [SERVER.replace("exec", "exec unshare --mount")],
+    script: ARRIVAL,
+    hasMore: true,
+  },
+  "an idle copy": { idle: ["exec unshare --mount sleep"] },
+  "an idle copy on a directory with files": {
+    idle: [
+      "exec unshare --mount sh -ec 'mount --bind . other; touch other/disk/file; exec sleep $0'",
+    ],
+  },
+  "an idle copy in a user namespace": { idle: ["exec unshare --map-root-user --mount sleep"] },
+  "an idle volume of a container": {
+    idle: [`exec unshare --mount bash -ec 'mount -t tmpfs tmpfs other; cd other; mkdir data old proc
+      for name in /usr /bin /lib*; do mkdir .$name; mount --bind $name .$name; done
+      mount --bind ../disk data; mount -t tmpfs tmpfs data/dir; mount -t proc proc proc
+      pivot_root . old; umount -l /old /proc; exec sleep $0'`],
+  },
+  "a loop device": {
+    users: ["cd disk; exec sleep"],
+    script: LOOP,
+    advice: /^losetup --detach \/dev\/loop\d+$/,
+  },
+  "a mounted loop device": {
+    script: `mkfs.ext4 -q disk/image 8M; mount $(losetup --show --find disk/image) other`,
+    advice: /^umount --all-targets (\S+); losetup --detach \1$/,
+  },
+  "a swap file": {
+    users: ["cd disk; exec sleep"],
+    script:
+      `cd disk; touch 'a b'; chattr +C 'a b' || true; head -c 1M /dev/zero >>'a b'; chmod 600 'a b'; mkswap 'a b'; swapon 'a b'`,
+    advice: /^swapoff '.*\/disk\/a b'$/,
+  },
+};
+
+async function assertReleased(disk: Disk, hold: Hold): Promise<void> {
+  const { users = [], idle = [], state, script, hasMore, advice } = hold;
+  await using cleanup = new AsyncDisposableStack();
+  // No namespace confines these, so they would outlive a failed test.
+  const undo = "swapoff 'disk/a b' || true; losetup -nO NAME -j disk/image | xargs -r losetup -d";
+  if (advice) cleanup.defer(async () => void await disk.sh(undo));
+  const victims = await Array.fromAsync(users, (user) => disk.start(user, state));
+  for (const user of idle) await disk.start(user);
+  if (script) await disk.sh(script);
+  if (advice) {
+    const reason = `${await disk.release()}`;
+    const command = /`(.*)`/.exec(reason)?.[1] ?? reason;
+    assert.match(command, advice);
+    await disk.sh(command);
+  }
+  await disk.assertFreed({ victims, hasMore });
+}
+
+test("force frees a disk, and spares the users of another", async (disk, type, context) => {
+  await using other = new Disk();
+  await other.create(type);
+  const bystanders = await Array.fromAsync(Object.values(USERS), (user) => other.start(user));
+  // Its files then give the same error as those of the failed disk.
+  if (type === "xfs") await other.sh(SHUTDOWN);
+  for (const [name, hold] of Object.entries(HOLDS)) {
+    if (hold.types?.includes(type) === false) continue;
+    const hasPassed = await context.step(name, async () => {
+      await assertReleased(disk, hold);
+      assert.deepEqual(bystanders.filter(LINUX.isAlive), bystanders);
+      assert.ok(LINUX.isMounted(`${other.root}/disk`));
+    });
+    if (!hasPassed) return;
+    await disk.reset();
+  }
+});
 
 test("an idle disk needs no force, also beside a sandbox", async (disk) => {
   await disk.start(`${SANDBOX} sleep`);
@@ -188,10 +349,50 @@ test("a lazy unmount is no release", async (disk) => {
   await disk.assertFreed({ victims });
 });
 
-test("a private mount namespace is named, but not killed", async (disk) => {
+test("only force removes the copy in a private mount namespace", async (disk) => {
   const pid = await disk.start("exec unshare --mount sleep");
+  await disk.assertHeld([`mount namespace of ${named([pid])}`]);
+  await disk.assertFreed();
+}, ["ext4"]);
+
+test("a copy in a chroot does not cost the mount that has its path outside", async (disk) => {
+  const pid = await disk.start(`exec unshare --mount sh -ec 'mkdir root; mount --rbind / root
+    mount --bind disk root$PWD/other; mount -t tmpfs tmpfs other; touch other/kept; exec chroot root sleep $0'`);
+  await disk.assertFreed();
+  await disk.sh(`nsenter --mount --target ${pid} test -e $PWD/other/kept`);
+}, ["ext4"]);
+
+test("a hidden copy is named, and its process is not killed", async (disk) => {
+  const pid = await disk.start(
+    `exec unshare --mount sh -ec 'mkdir other/a; mount --bind disk other/a
+    mount -t tmpfs tmpfs other; exec sleep $0'`,
+  );
   await disk.assertHeld([`mount namespace of ${named([pid])}`], { isForced: true });
-});
+}, ["ext4"]);
+
+test("a frozen disk keeps its path while a writer waits for the thaw", async (disk) => {
+  {
+    await using frozen = new AsyncDisposableStack();
+    await disk.sh("fsfreeze --freeze disk");
+    frozen.defer(async () =>
+      void await disk.sh(`mountpoint disk || mount ${disk.device} disk; fsfreeze --unfreeze disk`)
+    );
+    await disk.start(perl('chdir "disk"; $0 = "sleep"; mkdir "new"'), "D");
+    await assert.rejects(disk.release({ signal: AbortSignal.timeout(1000) }));
+    assert.ok(LINUX.isMounted(`${disk.root}/disk`));
+  }
+  assert.equal(await disk.release(), undefined);
+}, ["ext4"]);
+
+test("short attempts add up on a host with 60,000 open files", async (disk) => {
+  const many = `open $files[$_], "/etc/passwd" or die for 1 .. 1000`;
+  // The search comes to the first file of the oldest process last.
+  const victims = [await disk.start(perl(`open F, ">disk/file" or die; ${many}`))];
+  for (let count = 0; count < 60; count++) await disk.start(perl(many));
+  const attempt = () => disk.release({ signal: AbortSignal.timeout(250) });
+  await until(attempt, (reason) => reason === undefined, { intervalMs: 0 });
+  await disk.assertFreed({ victims });
+}, ["ext4"]);
 
 test("the releasing process does not kill itself", async (disk) => {
   using _file = await Deno.create(`${disk.root}/disk/file`);

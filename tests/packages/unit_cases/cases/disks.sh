@@ -43,9 +43,11 @@ case_later_sandbox() {
   moves_to 2
 }
 
+# No unmount reaches a copy that another mount covers.
 case_private_namespace() {
   full_group
-  start_stranger / unshare --mount
+  on 1 "systemd-run --quiet --collect --unit stranger --service-type forking unshare --mount sh -ec \
+    'mount -t tmpfs tmpfs /mnt; mkdir /mnt/copy; mount --bind /srv/data /mnt/copy; mount -t tmpfs tmpfs /mnt; sleep infinity &'"
   crash_master 1
   wait_for 120 says 'host1:8081 still has /dev/loop' ./masterd status
   [[ -z "$(events 2 container)" ]]
