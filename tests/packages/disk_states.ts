@@ -66,9 +66,9 @@ test(
 );
 
 test("a device that rejects writes is a failure", TYPES, async ({ health, device }) => {
-  // The block layer does not check the limits of a device of size 0.
+  // A failed read is no reason for the kernel to give up, so the change must need none.
   await sh(
-    `truncate -s 4K image; losetup -c ${device}; for name in a b; do touch disk/$name && sync -f disk || true; done`,
+    `touch disk; sync -f disk; truncate -s 4K image; losetup -c ${device}; for _ in 1 2; do touch disk && sync -f disk || true; done`,
   );
   assert.match((await until(() => health.findFailure(), Boolean))!, /shut down|read-only/);
 });
@@ -100,9 +100,13 @@ test("the device outlasts its link, but not its mount", [...TYPES, ...LVM], asyn
   }
   await sh(`mount ${copy} disk`);
   assert.deepEqual(LINUX.findWrongMount(LINK, PATH), { source: copy, isCovering: true });
-  await sh(`umount disk; umount disk; mount ${copy} disk`);
-  assert.equal(LINUX.findDisk(LINK)?.device, copy);
-  await sh(`mv link ${LINK}`);
+  await sh(`umount disk; umount disk; mount ${copy} other`);
+  assert.deepEqual([LINUX.findDisk(LINK), LINUX.findCopy(LINK)], [undefined, copy]);
+  // Other versions read this record.
+  const record = JSON.parse(await sh("cat masterd-units/%2Fdev%2Fshm%2Fdisk.device"));
+  assert.deepEqual(Object.keys(record), ["name", "number", "isCopy", "generation"]);
+  await sh(`mv link ${LINK}; umount other; mount ${copy} disk`);
+  assert.equal(LINUX.findCopy(LINK), undefined);
   assert.deepEqual(LINUX.findWrongMount(LINK, PATH), { source: copy, isCovering: false });
   assert.equal(LINUX.findDisk(LINK), undefined);
 });

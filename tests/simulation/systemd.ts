@@ -358,6 +358,8 @@ export class Systemd implements UnitSystem {
   /** No link moves here. tests/packages/disk_states.ts tests the real one, and those that follow. */
   rememberDisk(): void {}
 
+  findCopy(): undefined {}
+
   findWrongMount(disk: string, path: string): ReturnType<UnitSystem["findWrongMount"]> {
     const source = this.mountAt(path)?.source ?? disk;
     return source === disk

@@ -93,9 +93,10 @@ export class DiskHealth {
       this.#lastWritable = undefined;
       return false;
     }
-    if (errors !== undefined) return errors > (before?.errors ?? 0);
+    // An unchanged count proves nothing, because ext4 counts the error before it becomes read-only.
+    if ((errors ?? 0) > (before?.errors ?? 0)) return true;
     // Some types are always read-only, and xfs reacts to errors only with a shutdown.
-    if (before === undefined || type === "xfs") return false;
+    if (before === undefined || type === "xfs" || errors === 0) return false;
     const writes = devices.map(({ written }) => written).join();
     if (this.#readOnly?.writes !== writes) this.#readOnly = { writes, since: monotonicNow() };
     return monotonicNow() - this.#readOnly.since >= REMOUNT_MS;

@@ -35,13 +35,22 @@ const DiskRecord = v.object({
   number: v.string(),
   generation: v.optional(v.string()),
   btrfs: v.optional(v.string()),
+  /** This is not the disk, but a file system that had taken its link when the disk was released. */
+  isCopy: v.optional(v.boolean()),
 });
 
 /** These may show the data of any device. */
 const STACKED_TYPES = /^(?:fuse|overlay|ecryptfs|autofs)(?:\.|$)/;
 
 export function deviceOfDisk(source: string): BlockDevice | undefined {
-  return recall(source) ?? findBlockDevice(source);
+  const known = recall(source);
+  return known?.isCopy ? undefined : known?.device ?? findBlockDevice(source);
+}
+
+/** A mounted snapshot to which the source leads. It is not to be released, and not to be mounted as the disk. */
+export function findCopy(source: string): string | undefined {
+  const known = recall(source);
+  return known?.isCopy ? `/dev/${known.device.name}` : undefined;
 }
 
 /** `isNew`: its unit has just made the mount, which is therefore right, wherever the link leads by now. */
@@ -49,10 +58,13 @@ export function rememberDisk(
   source: string,
   { path, isNew }: { path: string; isNew?: boolean },
 ): void {
-  if (recall(source)) return;
+  if (!isNew && recall(source)) return;
   const [mount] = mountsAt(path);
   const device = mount && (isNew ? deviceOfMount(mount) : findBlockDevice(source));
-  if (!device || mountsOf(device, [mount]).length === 0) return;
+  if (device && mountsOf(device, [mount]).length > 0) writeRecord(source, device);
+}
+
+function writeRecord(source: string, device: BlockDevice & { isCopy?: boolean }): void {
   const record = { ...device, generation: generationOf(device), btrfs: btrfsOf(device) };
   try {
     replaceFile(recordPath(source), JSON.stringify(record));
@@ -77,15 +89,24 @@ export function findWrongMount(source: string, path: string): WrongMount | undef
 }
 
 /** Removes a record whose file system is gone. */
-function recall(source: string): BlockDevice | undefined {
+function recall(source: string): { device: BlockDevice; isCopy?: boolean } | undefined {
   const text = readRecord(source);
   const record = text && tryParse(DiskRecord, parseJson(text));
   if (!record) return undefined;
-  const { name, number, generation, btrfs } = record;
+  const { name, number, generation, btrfs, isCopy } = record;
   // btrfs can replace its devices while it is mounted. A device that was removed keeps its name until the unmount.
   const isSame = (generationOf(record) ?? generation) === generation;
   const device = btrfs ? btrfsDevices(btrfs)[0] : isSame && { name, number };
-  if (device && hasActiveFileSystem(device)) return device;
+  const isActive = device && hasActiveFileSystem(device);
+  if (isActive && !isCopy) return { device };
+  const linked = findBlockDevice(source);
+  if (isActive && linked?.name === name) return { device: linked, isCopy };
+  // A disk that was attached again has another name, but then its former device is gone.
+  const remains = generation !== undefined && generationOf(record) === generation;
+  if (!isCopy && remains && linked && linked.name !== name && hasActiveFileSystem(linked)) {
+    writeRecord(source, { ...linked, isCopy: true });
+    return { device: linked, isCopy: true };
+  }
   ifExists(() => Deno.removeSync(recordPath(source)));
 }
 

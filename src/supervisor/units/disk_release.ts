@@ -24,6 +24,7 @@ import {
   readMounts,
 } from "../../os/mounts.ts";
 import { type ProcessStatus, readProcess, trySignal } from "../../os/processes.ts";
+import { deviceOfDisk } from "./disk_identity.ts";
 import { outputOf } from "./systemctl.ts";
 
 export interface DiskReleaseOptions {
@@ -46,7 +47,7 @@ export async function releaseDisk(
   options: DiskReleaseOptions,
 ): Promise<string | undefined> {
   const { path } = options;
-  const device = findBlockDevice(source) ?? deviceAt(path);
+  const device = deviceOfDisk(source) ?? deviceAt(path);
   if (device === undefined) return isMounted(path) ? `${path} is still mounted` : undefined;
   // Whatever the configuration says, the users of the root file system are the whole host.
   const isForced = options.isForced && !mountsOf(device).some((mount) => mount.path === "/");
@@ -128,7 +129,7 @@ class DiskRelease {
   #mayDetach(): boolean {
     return this.#killed.size > 0 && this.#search.users.every(({ pid }) => this.#killed.has(pid)) &&
       ![...this.#killed].some((pid) => readProcess(pid)?.hasMemory) &&
-      this.#kernelFiles().length === 0 && findBlockDevice(this.#options.source) !== undefined;
+      this.#kernelFiles().length === 0 && deviceOfDisk(this.#options.source) !== undefined;
   }
 
   /** Ends with the pass, or after a kill, which may have been the only one that was needed. */

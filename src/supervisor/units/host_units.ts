@@ -85,7 +85,15 @@ export class HostUnits implements Survey {
   findWrongMounts(count = this.listed.length): { unit: string; detail: string }[] {
     return this.disks.flatMap(({ unit, source }) => {
       const path = mountPointOf(unit);
-      const wrong = this.listed.indexOf(unit) < count && this.system.findWrongMount(source, path);
+      if (this.listed.indexOf(unit) >= count) return [];
+      const copy = this.system.findCopy(source);
+      if (copy) {
+        return [{
+          unit,
+          detail: `would mount ${copy}, which has taken the link ${source}; restore that link`,
+        }];
+      }
+      const wrong = this.system.findWrongMount(source, path);
       if (!wrong) return [];
       return [{
         unit,

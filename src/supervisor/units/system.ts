@@ -18,7 +18,7 @@ import {
   readMounts,
 } from "../../os/mounts.ts";
 import { readProcess } from "../../os/processes.ts";
-import { deviceOfDisk, findWrongMount, rememberDisk } from "./disk_identity.ts";
+import { deviceOfDisk, findCopy, findWrongMount, rememberDisk } from "./disk_identity.ts";
 import { releaseDisk } from "./disk_release.ts";
 import { dropInPath, RUN_DIRECTORY, UNIT_DIRECTORY } from "./drop_in.ts";
 import { outputOf, type Run } from "./systemctl.ts";
@@ -53,6 +53,7 @@ export interface UnitSystem {
   /** The device that the source of a mount stands for, and its mount points, while the kernel has its file system. */
   findDisk(source: string): { device: string; paths: string[] } | undefined;
   rememberDisk: typeof rememberDisk;
+  findCopy: typeof findCopy;
   findWrongMount: typeof findWrongMount;
   isDeviceMissing: typeof isDeviceMissing;
   inspectDisk(source: string): DiskState | undefined;
@@ -82,6 +83,7 @@ export const LINUX: UnitSystem = {
     return { device: `/dev/${device.name}`, paths: mountsOf(device).map(({ path }) => path) };
   },
   rememberDisk,
+  findCopy,
   findWrongMount,
   isDeviceMissing,
   inspectDisk(source) {

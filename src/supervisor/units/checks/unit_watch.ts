@@ -143,6 +143,8 @@ export class UnitWatch {
     }
     const occupied = await abandonAfter((signal) => this.#findOccupiedPath(signal), limit);
     if (occupied) return { reason: occupied.reason, advice: `Run \`${occupied.command}\` there` };
+    const [wrong] = holdsNothing(this.#options.holdings()) ? this.#wrongMounts : [];
+    if (wrong) return { reason: `${wrong.unit} ${wrong.detail}`, advice: "Do that on that host" };
     // A daemon that has just started may have to take over.
     if (!isFirst) {
       await abandonAfter((signal) => this.#reviewChanges(signal), {
