@@ -26,10 +26,15 @@ export function readActivity(device: BlockDevice): DeviceActivity[] {
   });
 }
 
-/** Since its last repair. Only ext4 counts them. */
-export function countErrors({ name }: BlockDevice): number | undefined {
-  const text = readKernelFile(`/sys/fs/ext4/${name}/errors_count`);
-  return text === undefined ? undefined : Number(text);
+/** Since its last repair. Only ext4 counts them. `wasErrorFatal`: the latest is of a kind that ends all writing. */
+export function readErrors({ name }: BlockDevice): { errors: number; wasErrorFatal: boolean } {
+  const read = (path: string): string => readKernelFile(path) ?? "";
+  const errors = Number(read(`/sys/fs/ext4/${name}/errors_count`));
+  // That function reports an aborted journal, which errors=continue does not survive either.
+  const wasErrorFatal = errors > 0 &&
+    (read(`/proc/fs/ext4/${name}/options`).includes("errors=remount-ro") ||
+      read(`/sys/fs/ext4/${name}/last_error_func`).trim() === "ext4_journal_check_start");
+  return { errors, wasErrorFatal };
 }
 
 /**

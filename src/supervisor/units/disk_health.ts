@@ -84,6 +84,8 @@ export class DiskHealth {
     const { mounts, errors, devices } = state;
     const [{ type, fileSystemOptions }, before] = [mounts[0]!, this.#lastWritable];
     if (!fileSystemOptions.includes("ro")) {
+      // Some updates of Linux 6.1 still show such an ext4 as writable.
+      if (state.wasErrorFatal && errors! > (before?.errors ?? Infinity)) return true;
       [this.#lastWritable, this.#readOnly] = [state, undefined];
       return false;
     }
@@ -96,7 +98,7 @@ export class DiskHealth {
     // An unchanged count proves nothing, because ext4 counts the error before it becomes read-only.
     if ((errors ?? 0) > (before?.errors ?? 0)) return true;
     // Some types are always read-only, and xfs reacts to errors only with a shutdown.
-    if (before === undefined || type === "xfs" || errors === 0) return false;
+    if (before === undefined || type === "xfs") return false;
     const writes = devices.map(({ written }) => written).join();
     if (this.#readOnly?.writes !== writes) this.#readOnly = { writes, since: monotonicNow() };
     return monotonicNow() - this.#readOnly.since >= REMOUNT_MS;

@@ -2,10 +2,10 @@
 
 import { delegatedCgroup, isPopulated, killCgroup } from "../../os/cgroup.ts";
 import {
-  countErrors,
   type DeviceActivity,
   isShutDown,
   readActivity,
+  readErrors,
 } from "../../os/file_system_state.ts";
 import { ignoreMissing, listDirectory } from "../../os/files.ts";
 import { listKernelDirectory, readKernelFile } from "../../os/libc.ts";
@@ -29,6 +29,7 @@ export interface DiskState {
   /** One of them that no other mount covers. */
   visible?: Mount;
   errors?: number;
+  wasErrorFatal?: boolean;
   devices: readonly DeviceActivity[];
 }
 
@@ -92,7 +93,7 @@ export const LINUX: UnitSystem = {
     const all = readMounts();
     const mounts = mountsOf(device, all);
     const visible = mounts.find((mount) => mountsAt(mount.path, all).at(-1) === mount);
-    return { mounts, visible, errors: countErrors(device), devices: readActivity(device) };
+    return { mounts, visible, ...readErrors(device), devices: readActivity(device) };
   },
   isShutDown,
   releaseDisk,
