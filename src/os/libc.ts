@@ -20,6 +20,7 @@ const SYMBOLS = {
   getsid: { parameters: ["i32"], result: "i32" },
   getsockname: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   getsockopt: { parameters: ["i32", "i32", "i32", "buffer", "buffer"], result: "i32" },
+  getxattr: { parameters: ["buffer", "buffer", "buffer", "usize"], result: "i32" },
   inet_pton: { parameters: ["i32", "buffer", "buffer"], result: "i32" },
   ioctl: { parameters: ["i32", "usize", "buffer"], result: "i32" },
   kill: { parameters: ["i32", "i32"], result: "i32" },
@@ -52,12 +53,15 @@ const SYMBOLS = {
   closeInBackground: inBackground("close", "i32"),
   fsyncInBackground: inBackground("fsync", "i32"),
   ftruncateInBackground: inBackground("ftruncate", "i32", "i64"),
+  listxattrInBackground: inBackground("listxattr", "buffer", "buffer", "usize"),
   mlockInBackground: inBackground("mlock2", "usize", "usize", "u32"),
   openInBackground: inBackground("open", "buffer", "i32", "u32"),
   pollInBackground: inBackground("poll", "buffer", "usize", "i32"),
   readInBackground: inBackground("read", "i32", "buffer", "usize"),
+  statfsInBackground: inBackground("statfs", "buffer", "buffer"),
   statvfsInBackground: inBackground("statvfs", "buffer", "buffer"),
   statxInBackground: inBackground("syscall", "i64", "i32", "buffer", "i32", "u32", "buffer"),
+  syscallInBackground: inBackground("syscall", "i64", "i32", "i32", "i32"),
   writeInBackground: inBackground("write", "i32", "buffer", "usize"),
 } as const;
 

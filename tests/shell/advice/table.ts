@@ -53,5 +53,6 @@ export const TABLE: Table = {
     drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe
     cleanup-unfinished fence-device-unusable fence-doubt fence-failed fence-pending
     disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
+    disk-missing disk-stalled
   `.trim().split(/\s+/),
 };
