@@ -11,10 +11,16 @@ import { markOperation } from "../coordination/planned_operation.ts";
 import { forgetMoves } from "../election/move_record.ts";
 import {
   type FailureTimeouts,
+  removeFulfilledRequest,
   switchOver,
   type SwitchoverOutcome,
 } from "../election/switchover/switch_over.ts";
-import type { SwitchoverPlan, SwitchoverRefusal } from "../election/switchover/plan.ts";
+import {
+  isOldLeader,
+  type SwitchoverCheck,
+  type SwitchoverPlan,
+  type SwitchoverRefusal,
+} from "../election/switchover/plan.ts";
 import { recordAction, type RecordOptions } from "../api/access/audit_records.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { StartError } from "../base/start_error.ts";
@@ -78,8 +84,15 @@ export async function planAndSwitchOver(
     recordAction(zk, "switchover", { zookeeper, detail: to, actor, logger, signal });
   // A leader repeats refused requests, which would displace all other records.
   const recorded = isAutomatic ? undefined : record();
+  const check = async (): Promise<SwitchoverCheck> => {
+    // Only its request keeps the target of an earlier switchover from replacing files that were never saved.
+    if (!isAutomatic && (isForced || configuration.state.files === undefined)) {
+      await removeFulfilledRequest(zk, { layout, to, signal });
+    }
+    return await checkSwitchover(zk, configuration, options);
+  };
   // A request whose check fails is recorded, too.
-  const checked = checkSwitchover(zk, configuration, options).finally(() => recorded);
+  const checked = check().finally(() => recorded);
   const [planning] = await Promise.all([checked, recorded]);
   if (planning.kind !== "plan") return planning;
   let { plan } = planning;
@@ -121,8 +134,8 @@ export async function planAndSwitchOver(
       signal,
     };
     let outcome = await switchOver(zk, plan, request);
-    // Standbys change their places soon after their start. A leader repeats its own requests.
-    if (outcome.kind === "refused" && outcome.refusal.kind === "changing" && !isAutomatic) {
+    // Standbys change their places soon after their start, and after a cool-down. A leader repeats its own requests.
+    if (hasMissedTarget(outcome, plan) && !isAutomatic) {
       const target = plan.target.participant;
       const again = await checkSwitchover(zk, configuration, { ...options, to: target });
       if (again.kind === "plan" && again.plan.from.name === plan.from.name) {
@@ -158,6 +171,13 @@ export async function planAndSwitchOver(
     if (signal.aborted || !isFinal(zk.state)) throw error;
     return { kind: "session-lost", plan, error: error as Error };
   }
+}
+
+/** Whether the target may only have changed its place, just before or after the request. */
+function hasMissedTarget(outcome: SwitchoverOutcome, plan: SwitchoverPlan): boolean {
+  if (outcome.kind === "refused") return outcome.refusal.kind === "changing";
+  return outcome.kind === "failed" && outcome.why === "target-gone" && !outcome.hold &&
+    (!outcome.leader || isOldLeader(outcome.leader, plan));
 }
 
 // A leader stops its command within its stop timeout. The next one may have to wait until a session expires,

@@ -12,7 +12,7 @@ import { monotonicNow } from "../../base/clock.ts";
 import type { ElectionLayout } from "../layout.ts";
 import type { LeaderInformation } from "../leadership.ts";
 import { readPublication } from "../leader_retrieval.ts";
-import { readCandidates } from "../candidates.ts";
+import { readCandidates, readQueue } from "../candidates.ts";
 import {
   CONFIRMATION_LIMIT_MS,
   decodeHold,
@@ -101,6 +101,21 @@ export async function prepareSwitchover(
 }
 
 /**
+ * Deletes the request of another switchover whose target is already first in the queue, unless that is `to`. The start
+ * there may hang, and the request prevents the next one and keeps other standbys out. Its requester still sees the end.
+ */
+export async function removeFulfilledRequest(
+  zk: ZooKeeper,
+  { layout, to, signal }: { layout: ElectionLayout; to: string | undefined; signal: AbortSignal },
+): Promise<void> {
+  const node = await orGone(zk.getData(layout.switchover.request, { signal }));
+  const request = node?.stat.ephemeralOwner ? decodeRequest(node.data) : undefined;
+  if (request === undefined || request.target.participant === to) return;
+  const { candidates: [first] } = await readQueue(zk, layout, { signal });
+  if (first === request.target.latchName) await removeRequest(zk, layout, request.id);
+}
+
+/**
  * Requests a switchover and waits until it ends. The request is deleted afterwards, also after an
  * error.
  * @throws {ZkError} if the session ends
@@ -136,7 +151,7 @@ export async function switchOver(
     const restMs = options.timeoutMs - CONFIRMATION_LIMIT_MS;
     if (observer.wasReady && restMs > 0) {
       end ??= await undefinedAfter(restMs, options, async (signal) => {
-        // A unit can take hours to start. The request would prevent the switchover that ends a start that hangs.
+        // A unit can take hours to start. The request would prevent automatic moves and a pause.
         const early = options.now &&
           await untilHandover(zk, plan, { ...options, endWithin, signal });
         if (options.now) await removeRequest(zk, options.layout, request.id);
@@ -267,7 +282,7 @@ async function undefinedAfter<T>(
   }
 }
 
-// Errors are ignored, because the session ends next.
+// Errors are ignored, because the request also ends with its session.
 async function removeRequest(zk: ZooKeeper, layout: ElectionLayout, id: string): Promise<void> {
   const { request, ready } = layout.switchover;
   await abandonAfter(async (signal) => {

@@ -1,12 +1,13 @@
 import { AnySignal } from "../../../src/base/async/any_signal.ts";
 import { aborted } from "../../../src/base/async/abortable.ts";
+import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
 import { prepareSwitchover, switchOver } from "../../../src/election/switchover/switch_over.ts";
 import { ElectionReader } from "../../../src/diagnosis/collect/election_reader.ts";
 import { until } from "../../support/until.ts";
 import { type Candidate, layout, LIMIT_MS, type TestElection } from "./test_election.ts";
 import { LeadershipLog } from "./leadership_log.ts";
-import { OPEN_ACL, type ZooKeeper } from "#zookeeper";
+import { joinPath, OPEN_ACL, type ZooKeeper } from "#zookeeper";
 
 /** Ways in which a test master can misbehave. */
 export interface MasterFaults {
@@ -125,4 +126,19 @@ export async function requestSwitchover(
     failureTimeouts,
     signal,
   });
+}
+
+/** Adds a candidate that does not react: a hanging master, or a program other than masterd. */
+export async function addSilentCandidate(
+  zk: ZooKeeper,
+  name: string,
+  { isMaster }: { isMaster: boolean },
+): Promise<{ path: string }> {
+  if (isMaster) {
+    const path = joinPath(layout.masters, crypto.randomUUID());
+    await zk.createPath(layout.masters);
+    await zk.create(path, new TextEncoder().encode("{}"), { mode: "ephemeral" });
+  }
+  const path = joinPath(layout.latch, candidatePrefix(crypto.randomUUID()));
+  return await zk.create(path, new TextEncoder().encode(name), { mode: "ephemeralSequential" });
 }

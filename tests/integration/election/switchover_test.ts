@@ -1,6 +1,4 @@
 import assert from "node:assert/strict";
-import { joinPath, type ZooKeeper } from "#zookeeper";
-import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import {
   decodeRequest,
   encodeRequest,
@@ -10,7 +8,12 @@ import { until } from "../../support/until.ts";
 import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { layout, openSession, TestElection } from "./test_election.ts";
-import { Master, type MasterFaults, requestSwitchover } from "./switchover_master.ts";
+import {
+  addSilentCandidate,
+  Master,
+  type MasterFaults,
+  requestSwitchover,
+} from "./switchover_master.ts";
 import { LeadershipLog } from "./leadership_log.ts";
 import { SwitchoverReader } from "../../../src/election/switchover/state_reader.ts";
 import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
@@ -48,21 +51,6 @@ async function threeMasters(faults: Partial<Record<number, MasterFaults>> = {}) 
 async function allQueued(election: TestElection): Promise<void> {
   const all = String([FIRST, SECOND, THIRD]);
   await until(() => election.queue(), (queue) => String(queue.toSorted()) === all);
-}
-
-/** Adds a candidate that does not react: a hanging master, or a program other than masterd. */
-async function addSilentCandidate(
-  zk: ZooKeeper,
-  name: string,
-  { isMaster }: { isMaster: boolean },
-) {
-  if (isMaster) {
-    const path = joinPath(layout.masters, crypto.randomUUID());
-    await zk.createPath(layout.masters);
-    await zk.create(path, new TextEncoder().encode("{}"), { mode: "ephemeral" });
-  }
-  const path = joinPath(layout.latch, candidatePrefix(crypto.randomUUID()));
-  await zk.create(path, new TextEncoder().encode(name), { mode: "ephemeralSequential" });
 }
 
 function median(values: readonly number[], quantile = 0.5): number {
