@@ -38,8 +38,9 @@ prepare_unit_cases() {
   if has_cases_of databases || has_cases_of ocf; then layers+=(mariadb-server redis-server); fi
   tests/packages/image.sh "${layers[@]}"
   ! has_cases_of upgrade || WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/support/earlier_release.sh 78575291)}"
+  ! has_cases_of upgrade || WITHOUT_TEMPLATES="${WITHOUT_TEMPLATES:-$(tests/support/earlier_release.sh 62f1c9f6)}"
   ! has_cases_of ocf || tests/packages/image.sh --download ocf resource-agents
-  export WITHOUT_MEMBERS UNIT_CASE_LAYERS="${layers[*]}"
+  export WITHOUT_MEMBERS WITHOUT_TEMPLATES UNIT_CASE_LAYERS="${layers[*]}"
 }
 
 main() {

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A part of cluster.sh: units and a disk in difficult situations. CASES selects files of unit_cases/cases, such as `moves`,
 # or their functions `case_NAME` by NAME. No case may leave two hosts with a part of the group at any moment.
-# Raise FAILOVER_MS on a busy machine. WITHOUT_MEMBERS is the tarball of 0.4.0, from which a case upgrades.
+# Raise FAILOVER_MS on a busy machine. WITHOUT_MEMBERS and WITHOUT_TEMPLATES are the tarballs of 0.4.0 and 0.5.0.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh

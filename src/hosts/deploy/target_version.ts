@@ -5,6 +5,7 @@ import { runShell } from "../ssh.ts";
 import type { Target } from "./deployment.ts";
 import { StepError } from "./shell_session.ts";
 import { FORCE_RISKS } from "../../base/text/force_risks.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isDiskCheck, isListed, type Member } from "../../supervisor/units/members.ts";
 import { factsOf } from "../program_units/protection.ts";
@@ -49,6 +50,17 @@ export async function checkTargetVersion(
       throw new OperationError(
         `${demands.join(" ")} Then run masterd deploy-cluster, and repeat this command.`,
         { exitCode: EXIT_CONFIGURATION },
+      );
+    }
+  }
+  if (units) {
+    const binary = quoted(`${homeDir}/${stagedDir}/masterd`);
+    const { output } = await runShell(host, `${binary} --version`, operation);
+    const lacksPaths = output.some((line) => line.startsWith("masterd 0.5."));
+    const { members = [] } = lacksPaths && await factsOf(host, units, operation) || {};
+    for (const { name, anchor } of members.filter(({ name }) => name.endsWith(".path"))) {
+      warn(
+        `[WARN] That version may not start ${name} on the leader, unless you give it PartOf=${anchor}.`,
       );
     }
   }

@@ -2,17 +2,32 @@
 
 import { isListed, type Member, type Survey } from "./members.ts";
 import type { UnitProperties } from "./systemctl.ts";
-import { typeOf } from "./unit_name.ts";
+import { isStandIn, standInOf, templateOf, typeOf } from "./unit_name.ts";
 
 export const UNIT_DIRECTORY = "/etc/systemd/system";
 export const RUN_DIRECTORY = "/run/masterd-units";
 /** It sorts after the override.conf of `systemctl edit`. */
 export const DROP_IN = "zz-masterd.conf";
+/** In the directory of a template. With a file named DROP_IN there, 0.5.0 would start no unit at all. */
+const TEMPLATE_LINK = "zz-masterd-instances.conf";
 /** Precedes the configuration directory of the cluster that has listed the unit. */
 export const OWNER_PREFIX = "# Listed in ";
 
 export function dropInPath(unit: string): string {
   return `${UNIT_DIRECTORY}/${unit}.d/${DROP_IN}`;
+}
+
+/**
+ * The link to the drop-in file of a stand-in, which applies that file to all instances. 0.5.0 knows only the file, so
+ * its `remove-units` would leave a copy in effect.
+ */
+export function templateLinkPath(standIn: string): string {
+  return `${UNIT_DIRECTORY}/${templateOf(standIn)}.d/${TEMPLATE_LINK}`;
+}
+
+/** Whether systemd applies a drop-in file of masterd to the unit, or to all instances if it is a stand-in. */
+export function isProtected({ Id = "", DropInPaths = "" }: UnitProperties): boolean {
+  return DropInPaths.includes(TEMPLATE_LINK) || !isStandIn(Id) && DropInPaths.includes(DROP_IN);
 }
 
 /** `variables` has the same content as `gate`, but outlasts it for the stop actions. */
@@ -32,6 +47,14 @@ export function gateFiles(
 /** A transient unit, as of `systemd-run`, is gone after its stop. */
 export function protectableMembers({ members, units }: Survey): Member[] {
   return members.filter(({ name }) => units.get(name)!.Transient !== "yes");
+}
+
+/** Omits the instances that have no file of their own, and need no other gate than their template. */
+export function membersWithDropIn(survey: Survey): Member[] {
+  return protectableMembers(survey).filter(({ name, anchor }, _, all) =>
+    name === standInOf(name) || survey.units.get(name)!.DropInPaths?.includes(DROP_IN) ||
+    !all.some((other) => other.name === standInOf(name) && other.anchor === anchor)
+  );
 }
 
 /** `master` is the unit of the daemon. */

@@ -1,7 +1,7 @@
 /** The members of the list on this host, as daemon, guard and `masterd release` all see them. */
 
 import { quoted } from "../../base/text/shell_word.ts";
-import { DROP_IN, requiresGate } from "./drop_in.ts";
+import { isProtected, requiresGate } from "./drop_in.ts";
 import { Gates } from "./gate.ts";
 import { type Member, memberOf, type Survey, surveyUnits } from "./members.ts";
 import { LINUX, type UnitSystem } from "./system.ts";
@@ -125,7 +125,7 @@ export class HostUnits implements Survey {
     if (requiresGate(unit)) return { ...member, kind: "daemon", hasStopAction: false };
     return {
       ...member,
-      isUnprotected: !unit.DropInPaths?.includes(DROP_IN) && unit.Transient !== "yes",
+      isUnprotected: !isProtected(unit) && unit.Transient !== "yes",
     };
   }
 

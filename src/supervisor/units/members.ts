@@ -8,7 +8,16 @@ import {
   unitCondition,
   type UnitProperties,
 } from "./systemctl.ts";
-import { isBootTarget, isMount, isVital, typeOf } from "./unit_name.ts";
+import {
+  isBootTarget,
+  isLogin,
+  isMount,
+  isStandIn,
+  isVital,
+  standInOf,
+  templateOf,
+  typeOf,
+} from "./unit_name.ts";
 
 /**
  * - `daemon`: it ends with its processes.
@@ -27,7 +36,7 @@ export interface Member {
   hasStopAction?: boolean;
   /** It has no drop-in file, so only systemd can keep it from starting again. */
   isUnprotected?: boolean;
-  /** The template of the services that this socket starts, one for each connection. */
+  /** The template whose services end with it: those of the connections of a socket, or all that a stand-in represents. */
   instances?: string;
   /** The source of this mount, if that is a block device without any of the host's own file systems. */
   disk?: string;
@@ -37,7 +46,7 @@ export interface Survey {
   /** They stop in the reverse order. */
   members: readonly Member[];
   units: ReadonlyMap<string, UnitProperties>;
-  /** The vital units that depend on a listed one, with its name. */
+  /** The vital units other than logins that depend on a listed one, with its name. */
   vital: ReadonlyMap<string, string>;
 }
 
@@ -75,7 +84,8 @@ export async function surveyUnits(
     const members = [...anchors].filter(([name]) =>
       listed.includes(name) || STOPPED_TYPES.includes(typeOf(name))
     )
-      .map(([name, anchor]) => memberOf(name, { anchor, unit: units.get(name) }));
+      .map(([name, anchor]) => memberOf(name, { anchor, unit: units.get(name) }))
+      .map((member, _, all) => withInstances(member, all));
     return { members: ordered(members, { listed, units }), units, vital };
   }
 }
@@ -99,6 +109,18 @@ export function memberOf(
   return { name, anchor, kind: isResource ? "resource" : "daemon", hasStopAction };
 }
 
+/** Lets the stand-in of a template end instances that no survey has seen. Its drop-in file must suit them all. */
+function withInstances(member: Member, members: readonly Member[]): Member {
+  if (!isStandIn(member.name) || member.kind !== "daemon") return member;
+  const known = members.filter(({ name }) => standInOf(name) === member.name);
+  return {
+    ...member,
+    hasStopAction: known.some(({ hasStopAction }) => hasStopAction),
+    // A kill would interrupt the release of a resource.
+    instances: known.some(({ kind }) => kind === "resource") ? undefined : templateOf(member.name),
+  };
+}
+
 export function isListed({ name, anchor }: Member): boolean {
   return name === anchor;
 }
@@ -118,13 +140,20 @@ export function startsAtBoot(member: Member, { members, units }: Survey): boolea
     .some((name) => isBootTarget(name) || unitCondition(units.get(name) ?? {}) !== "ended");
 }
 
-/** The members that start this service on demand. */
+/** The sockets and timers that start this service on demand. A path does not, so it excuses no exit of a listed service. */
 export function triggersOf(service: string, { members, units }: Omit<Survey, "vital">): Member[] {
-  return members.filter(({ name }) => namedUnits(units.get(name)?.Triggers).includes(service));
+  return members.filter(({ name }) =>
+    typeOf(name) !== "path" && namedUnits(units.get(name)?.Triggers).includes(service)
+  );
 }
 
 function isTrigger(name: string): boolean {
   return ["socket", "timer", "path"].includes(typeOf(name));
+}
+
+/** On a standby, a socket or path would trigger its skipped service until it fails. A timer only tries again later. */
+function followsItsService(name: string): boolean {
+  return ["socket", "path"].includes(typeOf(name));
 }
 
 function targetsWanting({ WantedBy }: UnitProperties = {}): string[] {
@@ -135,7 +164,7 @@ function targetsWanting({ WantedBy }: UnitProperties = {}): string[] {
 function neighborsOf(unit: UnitProperties): string[] {
   return [
     ...stoppedWith(unit),
-    ...namedUnits(unit.TriggeredBy).filter((name) => typeOf(name) === "socket"),
+    ...namedUnits(unit.TriggeredBy).filter(followsItsService),
     ...namedUnits(unit.Requires).filter(isDiskCheck),
   ];
 }
@@ -158,8 +187,10 @@ function findAnchors(
 ): { anchors: Map<string, string>; vital: Map<string, string> } {
   const anchors = new Map(listed.map((name) => [name, name]));
   const vital = new Map<string, string>();
+  // If one instance is listed, the others may belong to the host or to another cluster.
+  const excluded = [...listed, ...listed.map(standInOf)];
   const others = [...units].filter(([name, { Id, LoadState }]) =>
-    Id === name && LoadState === "loaded" && !anchors.has(name)
+    Id === name && LoadState === "loaded" && !excluded.includes(name)
   );
   const follow = (name: string, anchor: string): void => {
     const unit = units.get(name)!;
@@ -181,7 +212,7 @@ function findAnchors(
       anchors.set(name, mount);
     }
   }
-  return { anchors, vital };
+  return { anchors, vital: new Map([...vital].filter(([name]) => !isLogin(name))) };
 }
 
 function belongsTo(other: UnitProperties, unit: UnitProperties): boolean {
@@ -190,7 +221,7 @@ function belongsTo(other: UnitProperties, unit: UnitProperties): boolean {
     stoppedWith(unit).includes(otherId) ||
     namedUnits(...STOPPING_IT.map((name) => other[name])).includes(id)
   ) return true;
-  if (typeOf(otherId) !== "socket" || !namedUnits(other.Triggers).includes(id)) return false;
+  if (!followsItsService(otherId) || !namedUnits(other.Triggers).includes(id)) return false;
   // Packages such as MariaDB's ship a disabled socket as an alternative, which would change how the service listens.
   return other.UnitFileState !== "disabled" || other.ActiveState === "active" ||
     namedUnits(unit.Wants, unit.Requires, unit.BindsTo).includes(otherId);
@@ -199,6 +230,7 @@ function belongsTo(other: UnitProperties, unit: UnitProperties): boolean {
 /**
  * The listed units keep their order, and the others follow systemd's. Where that leaves a choice, they stop first,
  * while the service still works. A trigger stops just before its service, which it would otherwise start again.
+ * A path stops first, because it soon reaches its trigger limit at a closed gate. A stand-in stops after the known instances.
  */
 function ordered(
   members: readonly Member[],
@@ -214,7 +246,10 @@ function ordered(
   const visit = (member: Member): void => {
     if (seen.has(member)) return;
     seen.add(member);
-    unlisted.filter((other) => has(member, "After", other) || has(other, "Before", member)).forEach(
+    unlisted.filter((other) =>
+      has(member, "After", other) || has(other, "Before", member) ||
+      other.name === standInOf(member.name)
+    ).forEach(
       visit,
     );
     order.push(member);
@@ -223,6 +258,9 @@ function ordered(
   };
   [...listed.map((name) => members.find((one) => one.name === name)!), ...unlisted].forEach(visit);
   const placeOf = (one: Member): number =>
-    Math.max(order.indexOf(one), order.findLastIndex((other) => has(one, "Triggers", other)) + 0.5);
+    typeOf(one.name) === "path" ? order.length : Math.max(
+      order.indexOf(one),
+      order.findLastIndex((other) => has(one, "Triggers", other)) + 0.5,
+    );
   return order.toSorted((one, other) => placeOf(one) - placeOf(other));
 }

@@ -9,17 +9,43 @@ const BOOT_TARGET = targetPattern(
   "basic cryptsetup default getty graphical local-fs machines multi-user network network-online nss-lookup " +
     "nss-user-lookup paths remote-cryptsetup remote-fs slices sockets swap sysinit time-set time-sync timers",
 );
+const LOGIN = /^(?:session-.*\.scope$|user(?:-runtime-dir)?@)/;
 const VITAL = [
   BOOT_TARGET,
   targetPattern("emergency final halt kexec poweroff reboot rescue shutdown umount"),
   /^(?:sshd?|dropbear|dbus|dbus-broker|systemd-(?:logind|journald|user-sessions))(?:@.*)?\.(?:service|socket)$/,
-  /^(?:session-.*\.scope|(?:user|user-runtime-dir|(?:\w+-)?getty)@.*)$/,
+  LOGIN,
+  /^(?:\w+-)?getty@/,
   /^masterd(?:-.*)?-(?:jobmanager|taskmanager|zookeeper|release)[-@.]/,
 ];
 
 /** A target of the boot, SSH, a login session or masterd itself. Without it, the host could not be repaired. */
 export function isVital(unit: string): boolean {
   return VITAL.some((pattern) => pattern.test(unit));
+}
+
+/** logind creates these units for a login, and lets them require the mount of the home directory. */
+export function isLogin(unit: string): boolean {
+  return LOGIN.test(unit);
+}
+
+/** `dump@.service` for `dump@daily.service`. Any other name stays as it is. */
+export function templateOf(unit: string): string {
+  return unit.replace(/@.*\./, "@.");
+}
+
+/** systemd cannot load a template. This instance of it is examined and protected in its place, and never starts. */
+export function standInOf(unit: string): string {
+  return unit.replace(/@.*\./, "@masterd-template.");
+}
+
+export function isStandIn(unit: string): boolean {
+  return unit.includes("@") && unit === standInOf(unit);
+}
+
+/** The name that the operator knows. */
+export function shownName(unit: string): string {
+  return isStandIn(unit) ? templateOf(unit) : unit;
 }
 
 /** One of systemd's own targets that an ordinary boot reaches. */

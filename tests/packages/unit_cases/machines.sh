@@ -14,6 +14,7 @@ create_machines() {
     add_units "${hosts_dir}/${n}/root"
   done
   boot 1 2 3
+  for n in 1 2; do on "${n}" systemctl --quiet enable import.path; done
   tests/packages/observer.pl "${cgroups}" --disk "1=${disks[1]}" --disk "2=${disks[2]}" \
     db app scheduler container web job nginx redis-server mariadb >"${hosts_dir}/active" &
   observer=$!

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { killUnits } from "../../../src/supervisor/units/cleanup.ts";
+import { HostUnits } from "../../../src/supervisor/units/host_units.ts";
 import { DISK, SHOP } from "../systemd.ts";
 import { test } from "./unit_host.ts";
 
 const APP = { "app.service": {} };
+const TEMPLATE = "dump@masterd-template.service";
 const ENABLED = { WantedBy: "multi-user.target" };
 
 test("listed units start in their order, and stop in reverse", SHOP, async (host) => {
@@ -37,20 +40,23 @@ test("dependent units stop in systemd's order, and required ones stay", {
   assert.equal(host.active, "docker fan");
 });
 
-test("vital units are neither stopped nor followed", APP, async (host) => {
-  const names = [
-    "multi-user.target",
-    "ssh.service",
-    "session-4.scope",
-    "user@0.service",
-    host.ownUnit(),
-  ];
-  names.forEach((name) => host.install(name, { Requires: "app.service" }));
-  const { members, vital } = await host.setUp({
-    "cron.service": { Requires: "multi-user.target" },
-  });
-  assert.deepEqual([members.length, [...vital.keys()]], [1, names]);
-});
+test(
+  "vital units are neither stopped nor followed, and a login is no finding",
+  APP,
+  async (host) => {
+    const names = [
+      "multi-user.target",
+      "ssh.service",
+      host.ownUnit(),
+    ];
+    const logins = ["session-4.scope", "user@0.service", "user-runtime-dir@0.service"];
+    [...names, ...logins].forEach((name) => host.install(name, { Requires: "app.service" }));
+    const { members, vital } = await host.setUp({
+      "cron.service": { Requires: "multi-user.target" },
+    });
+    assert.deepEqual([members.length, [...vital.keys()]], [1, names]);
+  },
+);
 
 test("no member starts on a standby, not even the check of the disk", {
   ...SHOP,
@@ -143,6 +149,60 @@ for (const end of ["stop", "crash"] as const) {
     },
   );
 }
+
+test("a path moves with its service, and stops first", APP, async (host) => {
+  await host.setUp({
+    "import.path": { Triggers: "import.service", ...ENABLED },
+    "import.service": { Requires: "app.service" },
+    "part.service": { PartOf: "app.service", ...ENABLED },
+  });
+  await host.start("import.path");
+  assert.equal(host.active, "");
+  assert.equal(await host.lead(), "start app, start part, start import.path");
+  assert.equal(await host.stop(), "stopped import.path, stopped part, stopped app");
+});
+
+test("a path does not excuse the exit of a listed service", APP, async (host) => {
+  await host.setUp({ "app.path": { Triggers: "app.service" } });
+  await host.lead();
+  await host.unit("app").request("stop");
+  assert.equal(await host.eventsAfter(20_000), "stopped app, start app");
+});
+
+test("a new instance of a dependent template is killed without systemd", APP, async (host) => {
+  await host.setUp({ [TEMPLATE]: { Requires: "app.service" } });
+  await host.lead();
+  host.install("dump@daily.service", { Requires: "app.service" });
+  await host.start("dump@daily");
+  killUnits(new HostUnits(host.listed, host));
+  assert.ok(!host.hasProcesses("dump@daily"));
+});
+
+test("a template without its link is a finding, and its instances are not", APP, async (host) => {
+  await host.setUp({ [TEMPLATE]: { Requires: "app.service" } });
+  await host.lead();
+  host.install("dump@daily.service", { Requires: "app.service" });
+  assert.deepEqual(await host.problems(), ["unprotected dump@.service"]);
+});
+
+test("a template spares the stop action of an instance", APP, async (host) => {
+  const resource = { Type: "oneshot", RemainAfterExit: "yes", ExecStop: "release" };
+  const units = await host.setUp({
+    [TEMPLATE]: { Requires: "app.service" },
+    "dump@a.service": { Requires: "app.service", ...resource },
+  });
+  const { hasStopAction, instances } = units.member(TEMPLATE);
+  assert.deepEqual([hasStopAction, instances], [true, undefined]);
+});
+
+test(
+  "the template of a listed instance is no member",
+  { ...APP, "dump@a.service": {} },
+  async (host) => {
+    const { members } = await host.setUp({ [TEMPLATE]: { Requires: "app.service" } });
+    assert.deepEqual(members.map(({ name }) => name), host.listed);
+  },
+);
 
 test("only a block device without a file system of the host is a disk", {
   "a.mount": { What: "UUID=12" },

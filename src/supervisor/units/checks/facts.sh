@@ -39,18 +39,20 @@ unfenced_drbd() (
 names_and_paths() {
   for unit; do
     printf '%s\n' "${unit}"
-    case ${unit} in *.mount) path_of "${unit}" ;; esac
+    case ${unit} in
+    *.mount) path_of "${unit}" ;;
+    *@*) printf '%s\n' "${unit%%@*}@%i" ;;
+    esac
   done
 }
 
-# systemd knows nothing of a dependent unit that it has not loaded, such as one that cron starts. It cannot load a template.
-files=$(names_and_paths "$@" | grep -rlsF -f - /etc/systemd/system /run/systemd/system /run/systemd/generator* \
-  /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system)
-printf '%s\n' "${files}" | sed 's,\.d/[^/]*$,,; s,.*/,Mentions=,; /^$/d'
-printf '%s\n' "${files}" | grep '@\.service' | while TMOUT=0 read -r file; do
-  grep -E '^(Requires|Requisite|BindsTo|PartOf|RequiresMountsFor)=' "${file}" | grep -qwF "$(names_and_paths "$@")" &&
-    printf '%s\n' "${file}"
-done | sed 's,\.d/[^/]*$,,; s,.*/,DependentTemplates=,'
+# systemd knows nothing of a dependent unit that it has not loaded, such as one that cron starts.
+# The operator's own templates are examined in any case, because they can depend on a listed unit through others.
+{
+  names_and_paths "$@" | grep -rlsF -f - /etc/systemd/system /run/systemd/system /run/systemd/generator* \
+    /usr/local/lib/systemd/system /usr/lib/systemd/system /lib/systemd/system
+  printf '%s\n' /etc/systemd/system/*@.service
+} | sed 's,\.d/[^/]*$,,; s,.*/,Mentions=,'
 
 for file in /etc/systemd/system/*.d/"${drop_in}"; do
   [ -e "${file}" ] || continue

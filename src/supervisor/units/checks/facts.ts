@@ -4,6 +4,7 @@ import { withoutComments } from "../../launch/shell.ts";
 import { DROP_IN, OWNER_PREFIX } from "../drop_in.ts";
 import { type Survey, surveyUnits } from "../members.ts";
 import { namedUnits, parseUnitProperties, type Run, type UnitProperties } from "../systemctl.ts";
+import { isVital, standInOf } from "../unit_name.ts";
 import script from "./facts.sh" with { type: "text" };
 
 /** `units` also has those that this cluster protects, and the properties of facts.sh. */
@@ -11,8 +12,8 @@ export interface UnitFacts extends Survey {
   host: UnitProperties;
 }
 
-/** Not a template, and not the backup of an editor. */
-const UNIT_FILE = /^[\w\\][\w:.@\\-]*(?<!@)\.(?:service|socket|timer|path|target|mount)$/;
+/** Not the backup of an editor. */
+const UNIT_FILE = /^[\w\\][\w:.@\\-]*\.(?:service|socket|timer|path|target|mount)$/;
 
 export async function readUnitFacts(
   listed: readonly string[],
@@ -32,7 +33,9 @@ export async function readUnitFacts(
   const host = blocks.find(({ Host }) => Host) ?? {};
   const suspects = [
     ...blocks.filter(({ IsOwn }) => IsOwn).map(({ Name }) => Name!),
-    ...namedUnits(host.Mentions).filter((name) => UNIT_FILE.test(name)),
+    ...namedUnits(host.Mentions).filter((name) => UNIT_FILE.test(name)).flatMap((name) =>
+      loadableNames(name, listed)
+    ),
     ...listed.map((name) => name.replace(/\.service$/, ".socket")),
   ];
   if (!host.CanKill || suspects.length === 0) {
@@ -46,4 +49,12 @@ export async function readUnitFacts(
     host,
     units: new Map([...survey.units].map(([name, unit]) => [name, withFacts(name, unit)])),
   };
+}
+
+/** With `Requires=db@%i.service`, only the instance that is named like the listed one depends on it. */
+function loadableNames(file: string, listed: readonly string[]): string[] {
+  if (!file.includes("@.")) return [file];
+  if (isVital(file)) return [];
+  const instances = listed.flatMap((name) => /@.*\./.exec(name)?.[0] ?? []);
+  return [standInOf(file), ...instances.map((instance) => file.replace("@.", instance))];
 }

@@ -6,7 +6,7 @@ import type { Argv } from "../../command_options.ts";
 import { DROP_IN, dropInPath, protectableMembers } from "../drop_in.ts";
 import { isDiskCheck, isListed, type Member } from "../members.ts";
 import { isUnitStopped, namedUnits, type UnitProperties } from "../systemctl.ts";
-import { isMount, isVital, mountPointOf } from "../unit_name.ts";
+import { isMount, isVital, mountPointOf, shownName } from "../unit_name.ts";
 import type { UnitFacts } from "./facts.ts";
 
 export interface UnitPlan {
@@ -56,7 +56,7 @@ export function unitRefusals(facts: UnitFacts, plan: UnitPlan): Refusal[] {
       (isTolerated ? undefined : ofNewUnit(unit, member));
     if (detail === undefined) return [];
     return [{
-      unit: name,
+      unit: shownName(name),
       detail: isListed(member) ? detail : `belongs to ${anchor}, and ${detail}`,
       isTolerated,
     }];

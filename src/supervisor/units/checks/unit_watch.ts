@@ -9,13 +9,13 @@ import { fileVersion } from "../../../os/files.ts";
 import { CommandStartError } from "../../command_state.ts";
 import { type Holdings, holdsNothing } from "../../holdings.ts";
 import { withoutComments } from "../../launch/shell.ts";
-import { protectableMembers, protectionText, UNIT_DIRECTORY } from "../drop_in.ts";
+import { isProtected, membersWithDropIn, protectionText, UNIT_DIRECTORY } from "../drop_in.ts";
 import type { HostUnits } from "../host_units.ts";
 import { QUERY_TIMEOUT_MS } from "../jobs.ts";
 import { isDiskCheck, isListed } from "../members.ts";
 import { namedUnits, unitCondition } from "../systemctl.ts";
 import type { StartedUnit } from "../unit_monitor.ts";
-import { typeOf } from "../unit_name.ts";
+import { isStandIn, shownName, typeOf } from "../unit_name.ts";
 import type { UnitProblem } from "../unit_status.ts";
 import { readUnitFacts } from "./facts.ts";
 import { type UnitPlan, unitRefusals } from "./refusals.ts";
@@ -67,7 +67,7 @@ export class UnitWatch {
       const member of members.filter(({ name }) => typeOf(name) === "service" && !isDiskCheck(name))
     ) {
       const { name: unit, anchor } = member;
-      if (isIdle && !isListed(member) && this.isActive(unit)) {
+      if (isIdle && !isListed(member) && !isStandIn(unit) && this.isActive(unit)) {
         problems.push({ kind: "stray", unit, detail: `depends on ${anchor}` });
       }
       const pid = Number(
@@ -169,13 +169,14 @@ export class UnitWatch {
     const facts = await readUnitFacts(listed, { confDir, run: system.run, signal });
     const problems = unitRefusals(facts, { ...this.#options, units: listed })
       .map(({ unit, detail }): UnitProblem => ({ kind: "unsafe", unit, detail }));
-    for (const member of protectableMembers(facts)) {
-      const { name: unit, anchor } = member;
-      const { Owner, IsOwn, DropIn } = facts.units.get(unit)!;
+    for (const member of membersWithDropIn(facts)) {
+      const { name, anchor } = member;
+      const unit = shownName(name);
+      const { Owner, IsOwn, DropIn } = facts.units.get(name)!;
       const wanted = withoutComments(
         protectionText(member, { confDir, master: system.ownUnit()! }),
       );
-      if (!Owner) {
+      if (!Owner || isStandIn(name) && !isProtected(facts.units.get(name)!)) {
         problems.push({
           kind: "unprotected",
           unit,
@@ -191,7 +192,7 @@ export class UnitWatch {
   /** A text that changes with the definition of the members. */
   async #version(): Promise<string> {
     const { units, vital } = this.#host;
-    const members = protectableMembers(this.#host).map(({ name }) => units.get(name)!);
+    const members = membersWithDropIn(this.#host).map(({ name }) => units.get(name)!);
     const parts = [
       ...vital.keys(),
       ...members.map(({ Id, NeedDaemonReload }) => `${Id} ${NeedDaemonReload}`),

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# All that belongs to a unit moves with it: its parts, its socket, the job of a timer, and the work of a stop action.
+# All that belongs to a unit moves with it: its parts, its socket and path, instances of templates, the job of a timer, and the work of a stop action.
 
 has_all_members() { # N
   local name
@@ -10,14 +10,18 @@ has_all_members() { # N
 case_members() {
   full_group
   grep -q 'leader only: .*scheduler.service' "${SETUP}"
-  grep -q 'a standby can start instances of dump@.service that' "${SETUP}"
+  grep -q 'leader only: .*dump@\.service' "${SETUP}"
   has_all_members 1
-  on 2 systemctl start volume job.timer job scheduler web.socket
+  on 2 systemctl start volume job.timer job scheduler web.socket import.path dump@daily
+  on 2 'touch /test/order && ! systemctl --quiet is-active import.path'
+  on 1 systemctl start dump@daily
   not on 2 curl -s -m 5 http://localhost:7001/
   run ./masterd switchover
   moves_to 2
   has_all_members 2
   [[ "$(events 1 scheduler) $(events 1 job) $(events 1 container)" == 'stopped stopped stopped' ]]
+  [[ "$(events 1 daily), $(events 2 daily)" == 'started stopped, ' ]]
+  wait_for 30 on 2 test ! -e /test/order
 }
 
 case_stop_action_after_crash() {

@@ -1,9 +1,14 @@
 /** Other versions read what these tests quote. Never change the texts; add new ones. */
 import assert from "node:assert/strict";
 import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/session_record.ts";
-import { protectionText } from "../../../../src/supervisor/units/drop_in.ts";
+import {
+  dropInPath,
+  protectionText,
+  templateLinkPath,
+} from "../../../../src/supervisor/units/drop_in.ts";
 import { Gates } from "../../../../src/supervisor/units/gate.ts";
 import type { Member } from "../../../../src/supervisor/units/members.ts";
+import { standInOf } from "../../../../src/supervisor/units/unit_name.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 
 const LISTED = ["a\\x2db.mount", "vg.service"];
@@ -72,4 +77,12 @@ ConditionPathExists=!/run/masterd-units/a.service/closed
     const member: Member = { name: "a.service", anchor: "a.service", kind: "daemon", ...details };
     assert.equal(protectionText(member, { confDir: "/conf", master: "m.service" }), head + rest);
   }
+});
+
+Deno.test("a template is protected by the file and the link of 0.6.0", () => {
+  const standIn = standInOf("a.b@.service");
+  assert.deepEqual([dropInPath(standIn), templateLinkPath(standIn)], [
+    "/etc/systemd/system/a.b@masterd-template.service.d/zz-masterd.conf",
+    "/etc/systemd/system/a.b@.service.d/zz-masterd-instances.conf",
+  ]);
 });
