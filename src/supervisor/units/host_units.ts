@@ -2,7 +2,7 @@
 
 import { quoted } from "../../base/text/shell_word.ts";
 import { DiskHealth } from "./disk_health.ts";
-import { DROP_IN, requiresGate } from "./drop_in.ts";
+import { isProtected, requiresGate } from "./drop_in.ts";
 import { Gates } from "./gate.ts";
 import { type Member, memberOf, type Survey, surveyUnits } from "./members.ts";
 import { LINUX, type UnitSystem } from "./system.ts";
@@ -176,7 +176,7 @@ export class HostUnits implements Survey {
     if (requiresGate(unit)) return { ...member, kind: "daemon", hasStopAction: false };
     return {
       ...member,
-      isUnprotected: !unit.DropInPaths?.includes(DROP_IN) && unit.Transient !== "yes",
+      isUnprotected: !isProtected(unit) && unit.Transient !== "yes",
     };
   }
 
