@@ -5,7 +5,7 @@ import { type RequiredFile, requiredFiles } from "../config/required_files/requi
 import type { CommandUser } from "../supervisor/launch/command_user.ts";
 import { findMissingFiles, type MissingFile } from "../supervisor/launch/program_check.ts";
 import type { Program } from "../supervisor/program.ts";
-import type { DefectText } from "./policy/defects.ts";
+import type { DefectText, ProgramDefect } from "./policy/defects.ts";
 
 const INTERVAL_MS = 10_000;
 
@@ -15,13 +15,13 @@ export async function watchProgram(
   { program, user, onResult }: {
     program?: Program;
     user?: CommandUser;
-    onResult: (problem: DefectText | undefined) => void;
+    onResult: (problem: ProgramDefect | undefined) => void;
   },
   signal: AbortSignal,
 ): Promise<void> {
   const findDefect = async () => {
     const obstacle = await program?.findObstacle?.(signal);
-    if (obstacle) return obstacle;
+    if (obstacle) return { ...obstacle, isCertain: true };
     const directory = Deno.cwd();
     const files = requiredFiles(configuration(), directory);
     const [missing] = await findMissingFiles(files, { cwd: ".", user, signal });

@@ -15,7 +15,7 @@ import type { Notifications } from "./notify/notifications.ts";
 import { watchProgram } from "./program_watch.ts";
 import type { Components } from "./components.ts";
 import type { AutomaticMoves } from "./policy/automatic_moves.ts";
-import { type DefectText, isCommandReady } from "./policy/defects.ts";
+import { isCommandReady, type ProgramDefect } from "./policy/defects.ts";
 import { openMoves } from "./policy/open_moves.ts";
 import type { BoundMaster, Running } from "./bound_master.ts";
 import { PortWatch } from "./port_watch.ts";
@@ -34,7 +34,7 @@ export class RunningMaster implements Running {
   readonly #master: BoundMaster;
   readonly #reporters: Reporters;
   readonly #portWatch: PortWatch;
-  #programDefect: DefectText | undefined;
+  #programDefect: ProgramDefect | undefined;
   /** A command may create its own files, so a check from before its start says nothing about a leader. */
   #wasCheckedAsLeader = false;
 
@@ -137,14 +137,15 @@ export class RunningMaster implements Running {
   }
 
   get reports(): Running["reports"] {
-    const { services, command, replica, virtualIps, watchdog, state } = this.components;
+    const { services, command, claims, replica, virtualIps, watchdog, state } = this.components;
     return {
       electedAt: this.#master.role.electedAt,
       command: command?.report,
       hasUnits: command?.settings.units !== undefined,
       address: virtualIps?.defect,
       replica: replica?.defect,
-      fencing: this.components.claims?.defect,
+      fencing: claims?.defect,
+      awaitsClaim: claims?.awaited !== undefined,
       watchdog: watchdog?.problem,
       // Without a command, an address or a watchdog, a takeover needs no disk.
       runDirectory: (command ?? virtualIps ?? watchdog) && this.#master.hostWatch.defect,
@@ -181,7 +182,7 @@ export class RunningMaster implements Running {
 
   #watchProgram(signal: AbortSignal): Promise<void> {
     const { settings, confinement: { user } } = this.#master.options;
-    const onResult = (problem: DefectText | undefined) => {
+    const onResult = (problem: ProgramDefect | undefined) => {
       this.#programDefect = problem;
       this.#wasCheckedAsLeader = this.#master.role.name === "leader";
     };

@@ -29,13 +29,20 @@ export interface Program {
   /** Lets it read its configuration again. */
   reload(options: ReloadOptions): Promise<ReloadResult>;
   /** Why this host could not start it. Called regularly; rejects if that is unknown. */
-  findObstacle?(signal: AbortSignal): Promise<{ reason: string; advice: string } | undefined>;
+  findObstacle?(signal: AbortSignal): Promise<Obstacle | undefined>;
   /** Whether it mounts a block device. True if that is unknown; rejects only with the signal's reason. */
   hasDisk?(signal: AbortSignal): Promise<boolean>;
   /** Whether the obstacle of a failed cleanup is gone, and the next leader waits for the rest. */
   isCleanupAwaited?(): boolean;
   /** Called when the cool-down of its master ends. */
   forgetFailure?(): void;
+}
+
+export interface Obstacle {
+  reason: string;
+  advice: string;
+  /** This host has another file system in the place of a listed one, and must not even take the address. */
+  isWrongDisk?: boolean;
 }
 
 export interface RestOptions extends RestartLoopOptions {

@@ -65,7 +65,7 @@ export const FENCING_OUTAGE_RULES: readonly Rule[] = [
       }, ` +
       "so the program or its resources may still be active there",
     advice: () =>
-      "Release that on its host; for a mount, `fuser -vm PATH` as root lists the processes that use it. " +
+      "Release that on its host; for a mount, `fuser -vm DEVICE` as root lists the processes that use it. " +
       "Then start the master there, unless systemd does: it repeats the cleanup, and confirms it",
   }),
 ];

@@ -31,10 +31,10 @@ export const PROTECTION_RULES: readonly Rule[] = [
       ).join(". "),
     advice: ({ blocked }, snapshot) =>
       runsUnits(snapshot)
-        ? "Release that on its host now. For a mount, `fuser -vm PATH` as root lists the processes that use it; " +
+        ? "Release that on its host now. For a mount, `fuser -vm DEVICE` as root lists the processes that use it; " +
           "for another unit, read `journalctl -u UNIT`. That master keeps trying, and needs no restart"
         : blocked
-        ? "For a mount, `fuser -vm PATH` as root lists the processes that use it; the master's log has the output " +
+        ? "For a mount, `fuser -vm DEVICE` as root lists the processes that use it; the master's log has the output " +
           "of the hook. That master keeps repeating the hook, and needs no restart"
         : "Stop it on that host now; the master's log has the output of the hook. " +
           "That master keeps trying, and returns to the election when it succeeds",

@@ -12,6 +12,7 @@ import { delay, poll } from "../../base/async/delay.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { readChildren } from "../candidates.ts";
+import { readClaims } from "../claims.ts";
 import { isSameMember, readRecord } from "../failsafe/record.ts";
 import { encodePause } from "../pause.ts";
 import type { RegisteredMaster } from "../registration.ts";
@@ -153,6 +154,18 @@ async function stop(zk: ZooKeeper, options: Options): Promise<ProgramResult> {
     const leader = record?.members.find(({ participant }) => participant === record.leader);
     if (leader === undefined || answers.some((one) => one.reply && isSameMember(one, leader))) {
       const replied = namesOf(said);
+      const claims = await retryOnConnectionLoss(
+        () => readClaims(zk, layout.claims, { signal }),
+        options,
+      );
+      const open = claims.find(({ claim }) =>
+        !claim.settledBy && !replied.includes(claim.participant)
+      );
+      if (open && !options.isForced) {
+        return doubt(
+          `${open.claim.participant} has not confirmed its cleanup. Check that host, and repeat with --force`,
+        );
+      }
       const silent = options.configured.filter(({ matches }) => !replied.some(matches));
       if (silent.length > 0 && options.mayLeaveRemains && !options.isForced) {
         return doubt(

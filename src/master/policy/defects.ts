@@ -4,8 +4,12 @@ import { HOST_CHECK_ADVICE } from "../../diagnosis/rules/host_check_rules.ts";
 import type { Defect } from "../../election/fitness.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import type { HostCheckStatus } from "../../supervisor/health/host_check.ts";
+import type { Obstacle } from "../../supervisor/program.ts";
 
 export type DefectText = Required<Pick<Defect, "reason" | "advice">>;
+
+/** `isCertain`: a start would fail. In contrast, the command or its hook may create a missing file. */
+export type ProgramDefect = Obstacle & { isCertain?: boolean };
 
 /** What the parts of a master report. A part that is not configured, or has no problem, is absent. */
 export interface Reports {
@@ -18,9 +22,10 @@ export interface Reports {
   address?: Defect;
   replica?: Defect;
   fencing?: Defect;
+  awaitsClaim?: boolean;
   watchdog?: DefectText;
   runDirectory?: DefectText & { workedAt: number };
-  requiredFile?: DefectText;
+  requiredFile?: ProgramDefect;
   /** Why it could not read the state or restore the files that the command needs. */
   storage?: string;
   /** Why its heartbeats give it no lease. */
@@ -72,6 +77,7 @@ export function defectsOf(reports: Reports): Defect[] {
   return [
     unfenced,
     reports.replica,
+    hopelessStart(reports),
     reports.fencing,
     spellingDefect(reports),
     electedWithoutDisk,
@@ -90,15 +96,32 @@ export function isCommandReady(state: CommandState | undefined): boolean {
 function takeoverDefects({ runDirectory, requiredFile, storage, lease }: Reports): Defect[] {
   const defects: Defect[] = [];
   if (runDirectory) defects.push(diskDefect(runDirectory));
-  // The command or its hook may create the file.
   if (requiredFile) {
-    defects.push({ level: "down", cause: "command", isSuspect: true, ...requiredFile });
+    const { reason, advice, isWrongDisk } = requiredFile;
+    defects.push({
+      level: isWrongDisk ? "barred" : "down",
+      cause: "command",
+      isSuspect: true,
+      reason,
+      advice,
+    });
   }
   if (lease) defects.push({ level: "down", cause: "host", reason: lease });
   if (storage) {
     defects.push({ level: "down", cause: "storage", code: "state-access", reason: storage });
   }
   return defects;
+}
+
+/** No start shows this defect while a leader waits for a claim, and it must not fence for nothing. */
+function hopelessStart({ awaitsClaim, requiredFile }: Reports): Defect | undefined {
+  if (!awaitsClaim || !requiredFile?.isCertain) return undefined;
+  return {
+    level: "down",
+    cause: "command",
+    reason: requiredFile.reason,
+    advice: requiredFile.advice,
+  };
 }
 
 /** Such a master would lead without serving. It is not barred, because an unknown key may be intended. */

@@ -101,6 +101,8 @@ masterd.jobmanager.fence-wait: 1 h`);
   a.process.signal("SIGCONT");
   await a.process.stop();
   assert.ok(a.process.text.includes(CLAIM_LEFT_MESSAGE));
+  const stop = await b.home.run("program", "stop");
+  assert.match(stop.text, /the stop is recorded, but localhost:\d+ has not confirmed its cleanup/);
   const forced = await b.home.run("program", "start", "--force");
   assert.match(forced.text, /nothing starts until localhost:\d+ answers or is fenced/);
 

@@ -9,6 +9,7 @@ import { fileVersion } from "../../../os/files.ts";
 import { CommandStartError } from "../../command_state.ts";
 import { type Holdings, holdsNothing } from "../../holdings.ts";
 import { withoutComments } from "../../launch/shell.ts";
+import type { Obstacle } from "../../program.ts";
 import { isProtected, membersWithDropIn, protectionText, UNIT_DIRECTORY } from "../drop_in.ts";
 import type { HostUnits } from "../host_units.ts";
 import { QUERY_TIMEOUT_MS } from "../jobs.ts";
@@ -24,11 +25,6 @@ import { type UnitPlan, unitRefusals } from "./refusals.ts";
 export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "drbd" | "savedPaths"> {
   confDir: string;
   hasBeforeStart?: boolean;
-}
-
-export interface Obstacle {
-  reason: string;
-  advice: string;
 }
 
 /** Outlasts a slow reload of systemd. */
@@ -142,9 +138,21 @@ export class UnitWatch {
         };
     }
     const occupied = await abandonAfter((signal) => this.#findOccupiedPath(signal), limit);
-    if (occupied) return { reason: occupied.reason, advice: `Run \`${occupied.command}\` there` };
+    if (occupied) {
+      return {
+        reason: occupied.reason,
+        advice: `Run \`${occupied.command}\` there`,
+        isWrongDisk: true,
+      };
+    }
     const [wrong] = holdsNothing(this.#options.holdings()) ? this.#wrongMounts : [];
-    if (wrong) return { reason: `${wrong.unit} ${wrong.detail}`, advice: "Do that on that host" };
+    if (wrong) {
+      return {
+        reason: `${wrong.unit} ${wrong.detail}`,
+        advice: "Do that on that host",
+        isWrongDisk: true,
+      };
+    }
     // A daemon that has just started may have to take over.
     if (!isFirst) {
       await abandonAfter((signal) => this.#reviewChanges(signal), {

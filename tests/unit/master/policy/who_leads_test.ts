@@ -251,3 +251,20 @@ Deno.test("decide() uses force only if the leader serves nobody, and the next ma
   assert.deepEqual(forced.map(outcomeOf), forced.map(() => "give-up for b"));
   assert.deepEqual(spared.map(outcomeOf), spared.map(() => "stay"));
 });
+
+Deno.test("defectsOf() bars a host with a wrong disk, and keeps a leader that cannot start from fencing", () => {
+  const text = { reason: "it cannot start", advice: "Repair it" };
+  const levels = (reports: Parameters<typeof defectsOf>[0]): string[] =>
+    defectsOf(reports).map(({ level, isSuspect }) =>
+      level === "down" && isSuspect ? "suspect" : level
+    );
+  const requiredFile = { ...text, isCertain: true };
+  assert.deepEqual(levels({ isElected: false, requiredFile }), ["suspect"]);
+  assert.deepEqual(
+    levels({ isElected: false, requiredFile: { ...requiredFile, isWrongDisk: true } }),
+    ["barred"],
+  );
+  assert.deepEqual(levels({ isElected: true, requiredFile }), []);
+  assert.deepEqual(levels({ isElected: true, awaitsClaim: true, requiredFile }), ["down"]);
+  assert.deepEqual(levels({ isElected: true, awaitsClaim: true, requiredFile: text }), []);
+});
