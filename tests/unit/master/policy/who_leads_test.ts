@@ -254,7 +254,7 @@ Deno.test("decide() uses force only if the leader serves nobody, and the next ma
 
 Deno.test("defectsOf() bars a host with a wrong disk, and keeps a leader that cannot start from fencing", () => {
   const text = { reason: "it cannot start", advice: "Repair it" };
-  const levels = (reports: Parameters<typeof defectsOf>[0]): string[] =>
+  const levels = (reports: Reports): string[] =>
     defectsOf(reports).map(({ level, isSuspect }) =>
       level === "down" && isSuspect ? "suspect" : level
     );
