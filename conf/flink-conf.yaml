@@ -216,6 +216,12 @@ rest.bind-address: localhost
 # masterd.jobmanager.watchdog: /dev/watchdog
 # masterd.jobmanager.watchdog-timeout: 5 s
 
+# The fence agent with which a new leader switches off a host that may still hold the service.
+# conf/fence/HOST has its options for each master. The fallback is only for physical hosts.
+# masterd.jobmanager.fence-agent: fence_ipmilan
+# masterd.jobmanager.fence-wait: 60 s
+# masterd.jobmanager.fence-fallback: none
+
 # A command that exits is restarted after a delay, which doubles each time. If it exits three times in a row before it
 # is stable, and another master can lead, this one gives up leadership and lets the others go first for the cool-down.
 # masterd.jobmanager.restart-delay: 1 s
