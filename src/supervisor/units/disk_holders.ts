@@ -59,7 +59,7 @@ export class DiskHolders {
     const silent = await (asking ?? this.#askAll(signal));
     signal.throwIfAborted();
     for (const master of silent.filter((master) => !this.#answers.has(master))) {
-      this.#logger.warn("not waiting for a silent master, which may have the disk", { master });
+      this.#logger.warn("not waiting for a silent master to report its disks", { master });
     }
     this.#wait = { units };
     try {
