@@ -18,7 +18,10 @@ export async function logDuring(stop: () => Promise<void>, path: string): Promis
 }
 
 /** Tells the operator of losses that a daemon has logged while it stopped. */
-export function printStopWarnings(log: string, { kind, host, output }: DaemonSettings): void {
+export function printStopWarnings(
+  log: string,
+  { kind, host, output }: Pick<DaemonSettings, "kind" | "host" | "output">,
+): void {
   if (log.includes(KILLED_MESSAGE)) {
     output.printError(
       log.includes(`${KILLED_MESSAGE} unit=`)
@@ -27,9 +30,11 @@ export function printStopWarnings(log: string, { kind, host, output }: DaemonSet
     );
   }
   if (log.includes(CLAIM_LEFT_MESSAGE)) {
+    // The claim has the name from conf/masters, which need not be the host name.
+    const claimed = new RegExp(`${CLAIM_LEFT_MESSAGE}.*? host=(\\S+)`).exec(log)?.[1] ?? host;
     output.printError(
       `[WARN] The master on ${host} could not confirm its cleanup, so the next leader may wait for this host, or fence it. ` +
-        `Start that master again, or switch the host off and run masterd fence confirm ${host} --force.`,
+        `Start that master again, or switch the host off and run masterd fence confirm ${claimed} --force.`,
     );
   }
   if (log.includes(UNSAVED_MESSAGES.marked)) {

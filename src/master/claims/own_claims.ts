@@ -168,14 +168,15 @@ export class OwnClaims {
 
   /** Call this when the daemon stops, after which it can no longer answer for its claims. */
   warnOfRest(): void {
-    const { policy, logger } = this.#options;
+    const { member, policy, logger } = this.#options;
     if (this.#ended.size === 0 && this.#known.length === 0) return;
     const remains = this.#remains;
     const reason = remains?.reason ?? "it was not deleted after its term";
+    const fields = { host: claimedHost(member), reason };
     if (policy) {
-      logger.warn(`${CLAIM_LEFT_MESSAGE}: the next leader will fence this host`, { reason });
+      logger.warn(`${CLAIM_LEFT_MESSAGE}: the next leader will fence this host`, fields);
     } else if (remains?.disks.length) {
-      logger.warn(`${CLAIM_LEFT_MESSAGE}: the next leader will wait for the disk`, { reason });
+      logger.warn(`${CLAIM_LEFT_MESSAGE}: the next leader will wait for the disk`, fields);
     }
   }
 

@@ -7,6 +7,7 @@ import {
   readClaim,
   readClaims,
 } from "../../../src/election/claims.ts";
+import { printStopWarnings } from "../../../src/hosts/daemons/stop_warnings.ts";
 import { UNFINISHED } from "../../../src/supervisor/holdings.ts";
 import { releaseSession } from "../../../src/supervisor/release/release_session.ts";
 import { SessionFile } from "../../../src/supervisor/release/session_file.ts";
@@ -103,6 +104,10 @@ masterd.jobmanager.fence-wait: 1 h`);
   assert.ok(a.process.text.includes(CLAIM_LEFT_MESSAGE));
   const stop = await b.home.run("program", "stop");
   assert.match(stop.text, /the stop is recorded, but localhost:\d+ has not confirmed its cleanup/);
+  const warnings: string[] = [];
+  const output = { print: () => {}, printError: (line: string) => void warnings.push(line) };
+  printStopWarnings(a.process.text, { kind: "standalonesession", host: "host-name", output });
+  assert.match(warnings.join(), /masterd fence confirm localhost --force/);
   const forced = await b.home.run("program", "start", "--force");
   assert.match(forced.text, /nothing starts until localhost:\d+ answers or is fenced/);
 
