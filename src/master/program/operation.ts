@@ -63,7 +63,9 @@ export async function operateProgram(
   await recordAction(zk, `program ${action}`, {
     zookeeper,
     createsCluster: action === "stop" && isForced,
-    detail: unit === undefined ? reason : [unit, reason].filter(Boolean).join(": "),
+    detail:
+      [action === "start" && isForced && "--force", unit, reason].filter(Boolean).join(": ") ||
+      undefined,
     actor,
     logger,
     signal,

@@ -110,6 +110,7 @@ masterd.jobmanager.fence-wait: 1 h`);
   assert.match(warnings.join(), /masterd fence confirm localhost --force/);
   const forced = await b.home.run("program", "start", "--force");
   assert.match(forced.text, /nothing starts until localhost:\d+ answers or is fenced/);
+  await b.says(/program start requested.*--force/);
 
   // Without ZooKeeper, it can only answer.
   a.start([], "-D", `high-availability.zookeeper.quorum=127.0.0.1:${freePorts(1)[0]}`);
