@@ -24,7 +24,7 @@ interface ClaimParts
 }
 
 /** A failover waits for this after the agent's `off`. */
-const SILENCE_MS = 500;
+const SILENCE_MS = 150;
 
 export function openClaims({ configuration, logger }: MasterOptions, parts: ClaimParts): Claims {
   const { zookeeper, fencing, watchdog, confDir, highAvailability: { clusterId } } = configuration;

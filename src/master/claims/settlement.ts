@@ -56,7 +56,8 @@ type Observed = Pick<ClaimFacts, "contact" | "obstacle" | "hasAttemptFailed"> & 
 
 const ASK_PAUSE_MS = 200;
 const RETRY_MS = 5000;
-const SILENCE_CHECKS = 3;
+const SILENT_CHECKS = 7;
+const MAX_REACTIONS = 3;
 const SILENCE_PAUSE_MS = 1000;
 
 /** It outlasts the terms of this master, so that a turn restarts neither the wait nor a fencing that has succeeded. */
@@ -261,12 +262,12 @@ export class Settlement {
   /** It ignores the end of the term, after which this proof would cost the host another power cycle. */
   async #fallsSilent(): Promise<boolean> {
     const { signal } = new AbortController();
-    for (
-      let count = 1;
-      !await this.#options.isSilent(this.stored.claim.participant, signal);
-      count++
-    ) {
-      if (count === SILENCE_CHECKS) return false;
+    // A host that has been silent all along needs no long look, for which clients would wait.
+    let [silent, reactions] = [0, 0];
+    while (silent < (this.#hasReacted || reactions > 0 ? SILENT_CHECKS : 1)) {
+      silent = await this.#options.isSilent(this.stored.claim.participant, signal) ? silent + 1 : 0;
+      if (silent > 0) continue;
+      if (++reactions === MAX_REACTIONS) return false;
       await delay(SILENCE_PAUSE_MS, { signal });
     }
     return true;
