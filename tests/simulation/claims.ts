@@ -62,7 +62,7 @@ export async function openClaims(master: Master, logger: Logger): Promise<Claims
       while (!cluster.masters.has(host)) await delay(1000, LIMIT);
       return deviceOf(cluster.masters.get(host)!).open(master);
     },
-    isSilent: (other, signal) => staysSilent(master, other, { ms: 500, signal }),
+    isSilent: (other, signal) => staysSilent(master, other, { ms: 150, signal }),
     ask: (claim, signal) => ask(master, claim, signal),
     askFencing: (other, signal) =>
       request(master, other, { answer: ({ claims }) => claims?.status, signal }),
