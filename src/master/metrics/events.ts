@@ -42,7 +42,7 @@ export function registerEvents(registry: Registry) {
     fenceEvents: new Counter({
       name: "masterd_fence_events_total",
       help:
-        "Results of this master's fence agent, and takeovers that relied on an operator or a watchdog; absent without fencing.",
+        "Results of this master's fence agent, and takeovers that relied on an operator or a watchdog.",
       labelNames: ["event"],
       registers,
     }),

@@ -52,9 +52,7 @@ export class MasterMetrics implements SessionObserver, MasterObserver {
     this.#events.droppedLogLines.reset();
     this.#events.droppedLogLines.inc(facts.status.droppedLogLines ?? 0);
     // Prometheus sees no increase in the first value of a series.
-    if (facts.status.fencing) {
-      for (const event of FENCE_EVENTS) this.#events.fenceEvents.inc({ event }, 0);
-    }
+    for (const event of FENCE_EVENTS) this.#events.fenceEvents.inc({ event }, 0);
     this.#updateFindings(findings);
     this.#updateServers(servers);
     const { contentType } = this.registry;
