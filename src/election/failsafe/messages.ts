@@ -88,7 +88,7 @@ export class Signer {
   answer(question: unknown, text: string): { signature: string } | "other-host" | undefined {
     const { payload, signatures } = fields(question);
     if (typeof payload !== "string" || !Array.isArray(signatures)) return undefined;
-    if (fields(parseJson(payload)).host !== this.#host) return "other-host";
+    if (this.#host !== fields(parseJson(payload)).host) return "other-host";
     const key = this.#keyOf(signatures.slice(0, MAX_SIGNATURES), "question", payload);
     return key === undefined
       ? undefined
