@@ -25,13 +25,13 @@ Deno.test("a release notes a slow and a failed cleanup in the claim, and deletes
   await using home = await MasterdHome.create({});
   const signal = testTimeout();
   await using zk = await connect(server.address, { signal });
-  await zk.create("/root", new Uint8Array());
-  const [path, quorum] = [`${home.homeDir}/session`, `${server.address}/root`];
+  await zk.create("/base", new Uint8Array());
+  const [path, quorum] = [`${home.homeDir}/session`, `${server.address}/base`];
   await using dead = await connect(quorum, { signal });
   await dead.create("/latch", new Uint8Array(), { mode: "ephemeral" });
   const crash = async (): Promise<void> => {
     await zk.create(
-      "/root/claim",
+      "/base/claim",
       encodeClaim({ participant: "a:1", memberId: "a/1", wasOn: true }),
     );
     const file = await SessionFile.open(path);
@@ -43,7 +43,7 @@ Deno.test("a release notes a slow and a failed cleanup in the claim, and deletes
     });
     await file.leave();
   };
-  const read = async () => (await readClaim(zk, "/root/claim", { signal }))?.claim;
+  const read = async () => (await readClaim(zk, "/base/claim", { signal }))?.claim;
   await crash();
   const killed = Promise.withResolvers<{ left: number }>();
   const failing = releaseSession(path, { kill: () => killed.promise, logger, signal });
@@ -60,7 +60,7 @@ Deno.test("a release notes a slow and a failed cleanup in the claim, and deletes
 
   const deleted: string[] = [];
   for (const name of ["latch", "claim"]) {
-    assert.ok(await zk.exists(`/root/${name}`, { watch: () => deleted.push(name) }));
+    assert.ok(await zk.exists(`/base/${name}`, { watch: () => deleted.push(name) }));
   }
   assert.equal((await releaseSession(path, { logger, signal })).kind, "released");
   await until(() => Promise.resolve(deleted.length), (count) => count === 2);
