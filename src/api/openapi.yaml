@@ -736,6 +736,7 @@ components:
             peerDisk: { type: string }
             isSuspended: { type: boolean, description: DRBD blocks all I/O }
             syncedPercent: { type: number, description: Present during a resynchronization }
+            outOfSyncKib: { type: integer, description: What a resynchronization would copy }
             isCurrent: { type: boolean, description: "It may be promoted now, or already was" }
             survivesPeer:
               type: boolean
@@ -745,6 +746,17 @@ components:
             hasOwnChanges:
               type: boolean
               description: It has writes that its peer lacks. If both have, that is a split brain
+            mounts:
+              type: array
+              description: The listed mounts whose device this master has seen
+              items:
+                type: object
+                required: [unit, isOnReplica]
+                additionalProperties: false
+                properties:
+                  unit: { type: string }
+                  disk: { type: string }
+                  isOnReplica: { type: boolean }
             record:
               type: object
               description: The newest record of the current replicas that this master knows
@@ -755,6 +767,15 @@ components:
                 only: { type: string, description: Absent if both replicas are current }
                 since: { $ref: "#/components/schemas/Time" }
                 isForced: { type: boolean, description: An operator has chosen that host }
+                generation: { type: string, description: DRBD's identifier of that host's data }
+                stale:
+                  type: array
+                  items: { type: string }
+                  description: The generations that lack writes
+                mounts:
+                  type: array
+                  items: { type: string }
+                  description: The listed mounts that rest on the resource
         unitProblems:
           type: array
           description: What is wrong with the listed units and those that depend on them

@@ -31,7 +31,7 @@ export interface CommandContext {
   readonly flink?: FlinkInstallation;
   /** Set by a command that consists of others: they do not report the steps that succeed. */
   readonly isBrief?: boolean;
-  /** Set by such a command if it has chosen `--wait` itself: the time in which units start does not count. */
+  /** Set by such a command if it has chosen `--wait` itself: it is patient with units that start, and does not wait for a copy of DRBD. */
   readonly waitsForUnits?: boolean;
   readonly input: ByteInput;
   readonly output: ByteOutput;

@@ -4,6 +4,7 @@ import { monotonicNow } from "../base/clock.ts";
 import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
 import { hasLostCommand } from "./rules/command.ts";
 import { applyRules, type Diagnosis } from "./rules/diagnosis.ts";
+import { uncopiedKib } from "./rules/drbd_rules.ts";
 import { misspelledKeys } from "./rules/drift_rules.ts";
 import { withoutMaintenance } from "./rules/maintenance_rules.ts";
 import type { ClusterSnapshot } from "./snapshot.ts";
@@ -84,6 +85,21 @@ export function statusForRestart(snapshot: ClusterSnapshot): ClusterStatus {
     obstacles.push(...status.findings.filter(({ name }) => name === "configuration-not-applied"));
   }
   return { ...status, obstacles };
+}
+
+/** The first copy of a replica takes hours, so setup waits only until it has seen that copy advance. */
+export function judgeForSetup(): (snapshot: ClusterSnapshot) => ClusterStatus {
+  let mostKib = 0;
+  return (snapshot) => {
+    const status = statusOf(snapshot);
+    const leftKib = uncopiedKib(snapshot);
+    mostKib = Math.max(mostKib, leftKib ?? 0);
+    if (leftKib === undefined || leftKib === mostKib) return status;
+    return {
+      ...status,
+      obstacles: status.obstacles.filter(({ name }) => name !== "drbd-degraded"),
+    };
+  };
 }
 
 export function statusOf(snapshot: ClusterSnapshot): ClusterStatus {

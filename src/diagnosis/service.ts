@@ -69,6 +69,8 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
     (status.drbd?.isSuspended ? `DRBD blocks the writes to ${status.drbd.resource}` : undefined) ??
     (missing.length > 0 && held.length === 0 ? `does not hold ${listed(missing)}` : undefined);
   if (outage !== undefined) return down(`${name} leads, but ${outage}`, snapshot);
+  const stalled = status.unitProblems?.find(({ kind }) => kind === "stalled");
+  if (stalled) return unknownService(`${name} leads, but the disk of ${stalled.unit} hangs`);
   if (status.fitness?.code === "spelling") {
     const reason = `${name} leads, but ${status.fitness.reason}`;
     return hasLostCommand(status) ? down(reason, snapshot) : unknownService(reason);

@@ -33,6 +33,7 @@ import type { MasterOptions } from "./options.ts";
 import { masterEnvironment } from "./command_environment.ts";
 import { Validation } from "./program/validation.ts";
 import { drbdOf } from "../config/sections/leader_command.ts";
+import type { Member } from "../supervisor/units/members.ts";
 import type { Replica } from "../supervisor/drbd/replica.ts";
 
 /** The components that a master opens after binding its ports. */
@@ -125,6 +126,7 @@ export async function openComponents(
       source: services.zookeeper!,
       others: others!,
       holdsNothing: (): boolean => command?.holdsNothing ?? false,
+      members: (): readonly Member[] => command?.units?.members ?? [],
     }),
   ).replica;
   command = await openLeaderCommand(options, {

@@ -72,7 +72,7 @@ export interface LeaderCommandOptions extends CommandSessionsOptions {
   /** Absent without ZooKeeper. */
   peers?: DiskPeers;
   /** Absent without DRBD. */
-  replica?: Pick<Replica, "promote">;
+  replica?: Pick<Replica, "promote" | "requireMounts">;
   /** One that lets the command run by default. */
   switch?: ProgramSwitch;
   /** The processes of this host by default. */
@@ -97,6 +97,7 @@ export class LeaderCommand implements AsyncDisposable {
   readonly health: CommandHealth;
   readonly release: CommandRelease;
   readonly diskHolders: DiskHolders | undefined;
+  readonly units: HostUnits | undefined;
   #options: LeaderCommandOptions;
   readonly #supervisor: Supervisor;
   readonly #sessions: CommandSessions;
@@ -116,6 +117,8 @@ export class LeaderCommand implements AsyncDisposable {
     this.#sessions = new CommandSessions(options);
     this.#supervisor = this.#openSupervisor();
     this.diskHolders = options.peers && new DiskHolders(options.peers, options.logger);
+    const { units } = options.command;
+    this.units = units && new HostUnits(units, options.system?.unitSystem);
     this.program = this.#openProgram();
     this.release = new CommandRelease(this.#supervisor, { ...options, program: this.program });
     this.reconfigure(options.command);
@@ -409,19 +412,20 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   #openProgram(): Program {
-    const { command: { units, afterStop, logMaxBytes }, logFile, logKept, logger } = this.#options;
-    const { confDir, savedPaths = [], system } = this.#options;
+    const { command: { afterStop, logMaxBytes }, logFile, logKept, logger } = this.#options;
+    const { confDir, savedPaths = [], replica } = this.#options;
     const options = {
       settings: () => this.settings,
       switch: this.switch,
       onState: (state: CommandState) => this.#show(state),
       logger,
     };
-    if (units === undefined) return new CommandProgram(this.#supervisor, options);
+    if (this.units === undefined) return new CommandProgram(this.#supervisor, options);
     const log = new RotatingLog(logFile, { maxBytes: logMaxBytes, kept: logKept });
     return new UnitGroup(this.#supervisor, {
       ...options,
-      host: new HostUnits(units, system?.unitSystem),
+      host: this.units,
+      requireMounts: replica?.requireMounts.bind(replica),
       diskHolders: this.diskHolders,
       afterStop: afterStop?.argv,
       drbd: afterStop?.drbd,

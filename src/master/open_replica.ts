@@ -8,6 +8,7 @@ import { electionLayout } from "../election/layout.ts";
 import { openHostIdentity } from "../os/host_identity.ts";
 import { type RunningReplica, runReplica } from "../supervisor/drbd/steps.ts";
 import { HostResource } from "../supervisor/drbd/resource.ts";
+import type { Member } from "../supervisor/units/members.ts";
 import { askPeer, type PeerOptions } from "./disk_peers.ts";
 import type { MasterOptions } from "./options.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
@@ -18,6 +19,7 @@ interface ReplicaParts extends PeerOptions {
   source: SessionSource;
   others: () => readonly string[];
   holdsNothing: () => boolean;
+  members: () => readonly Member[];
 }
 
 export function openReplica(

@@ -85,6 +85,13 @@ export function deviceOfMount({ number, source }: Mount): BlockDevice | undefine
   return link ? { name: basename(link), number } : findBlockDevice(source);
 }
 
+/** The kernel's names of the devices that hold the data of this one, as for a partition, LVM, LUKS or DRBD. */
+export function devicesBelow(name: string): string[] {
+  const path = `/sys/class/block/${name}`;
+  const link = readKernelFile(`${path}/partition`) && readKernelLink(path);
+  return link ? [basename(dirname(link))] : listKernelDirectory(`${path}/slaves`, "links");
+}
+
 /** False for an image, for a list of devices, and for a name that systemd or udev would spell differently. */
 export function isDeviceMissing(source: string): boolean {
   const isAbsent = (path: string): boolean =>

@@ -1,6 +1,6 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
-import { DRBD_DEGRADED, DRBD_OUTAGE_RULES, DRBD_UNSAFE } from "./drbd_rules.ts";
+import { DRBD_OUTAGE_RULES, DRBD_WARNING_RULES } from "./drbd_rules.ts";
 import { DRIFT_RULES } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
@@ -59,8 +59,7 @@ export const RULES: readonly Rule[] = [
   ...HOST_RULES,
   ...FILES_RULES,
   ...MASTER_RULES,
-  DRBD_DEGRADED,
-  DRBD_UNSAFE,
+  ...DRBD_WARNING_RULES,
   RESTART_WOULD_FAIL,
   ...MAINTENANCE_RULES,
   FAILSAFE_OFF,

@@ -27,7 +27,7 @@ export const DRBD_OUTAGE_RULES: readonly Rule[] = [
       isConnected(replica) || hasZooKeeper(replica.status)
         ? `${WAIT} read the log of that master, and \`journalctl -k -g drbd\` on its host`
         : "Repair the replication link or ZooKeeper; either one lets the writes continue",
-    explains: ["drbd-degraded"],
+    explains: ["drbd-degraded", "disk-stalled"],
   }),
   rule({
     name: "drbd-split-brain",
@@ -71,7 +71,7 @@ export const DRBD_OUTAGE_RULES: readonly Rule[] = [
   }),
 ];
 
-export const DRBD_DEGRADED: Rule = rule({
+const DEGRADED: Rule = rule({
   name: "drbd-degraded",
   kind: "master-not-ready",
   severity: "warning",
@@ -108,7 +108,7 @@ export const DRBD_DEGRADED: Rule = rule({
   },
 });
 
-export const DRBD_UNSAFE: Rule = rule({
+const UNSAFE: Rule = rule({
   name: "drbd-unsafe",
   severity: "warning",
   isLong: true,
@@ -122,6 +122,49 @@ export const DRBD_UNSAFE: Rule = rule({
     }`,
   advice: () => "Correct that on each of those hosts",
 });
+
+const DIFFERS: Rule = rule({
+  name: "drbd-differs",
+  severity: "warning",
+  // A block that changes while it is written can differ harmlessly.
+  isTolerated: true,
+  isTransient: true,
+  when: (snapshot) =>
+    replicasOf(snapshot).find((one) =>
+      isInSync(one) && !isResynchronizing(one) && one.outOfSyncKib
+    ),
+  sentence: ({ resource, outOfSyncKib }) =>
+    `drbdadm verify has found ${outOfSyncKib} KiB that differ between the replicas of ${resource}`,
+  advice: ({ resource }) =>
+    "Check both disks, and let the host with the sound one lead. To copy its blocks, run " +
+    `\`drbdadm disconnect ${resource}\` and \`drbdadm connect ${resource}\` there`,
+});
+
+const UNUSED: Rule = rule({
+  name: "drbd-unused",
+  severity: "warning",
+  // The program may use the device itself.
+  isTolerated: true,
+  when: (snapshot) =>
+    replicasOf(snapshot).find(({ mounts = [], status: { role, units = [] } }) =>
+      role === "leader" && units.every(({ state }) => state === "active") &&
+      mounts.some(({ disk }) => disk) &&
+      !mounts.some(({ isOnReplica }) => isOnReplica)
+    ),
+  sentence: ({ name, resource }) =>
+    `No listed mount of ${name} rests on ${resource}, so DRBD does not replicate their data`,
+  advice: ({ resource }) =>
+    `Stop the program, move the data to the device of ${resource}, and correct /etc/fstab on both hosts`,
+});
+
+export const DRBD_WARNING_RULES: readonly Rule[] = [DEGRADED, UNSAFE, DIFFERS, UNUSED];
+
+/** What the primary has yet to copy to its peer; undefined unless it does so. */
+export function uncopiedKib(snapshot: ClusterSnapshot): number | undefined {
+  return replicasOf(snapshot).find(({ role, connection }) =>
+    role === "Primary" && connection === "SyncSource"
+  )?.outOfSyncKib;
+}
 
 /** As in /proc/drbd. */
 function stateText({ connection, disk, peerDisk }: DrbdStatus): string {

@@ -37,6 +37,9 @@ export const RecordFields = v.object({
   only: v.optional(Printable),
   since: Printable,
   isForced: v.optional(v.boolean()),
+  generation: v.optional(Printable),
+  stale: v.optional(v.array(Printable)),
+  mounts: v.optional(v.array(v.string())),
 });
 
 const FORMAT = 1;

@@ -7,17 +7,19 @@
  * @module
  */
 
+import { isDeepStrictEqual } from "node:util";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { KeyedQueue } from "../../base/async/keyed_queue.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Defect } from "../../election/fitness.ts";
 import { isHeld, type Leadership } from "../../election/leadership.ts";
+import { describeMisplaced, type MountPlace, MountPlaces } from "./mounts.ts";
 import type { RecordStore } from "./record.ts";
 import type { Resource } from "./resource.ts";
 import * as RULES from "./rule.ts";
 import { hasData, hasPeer, isConnected, isInSync } from "./rule.ts";
-import type { ReplicaFacts, ReplicaRecord, ReplicaState } from "./rule.ts";
+import type { Generations, ReplicaFacts, ReplicaRecord, ReplicaState } from "./rule.ts";
 import type { Setup } from "./setup.ts";
 import { type DrbdStatus, explainRefusal } from "./status.ts";
 
@@ -31,6 +33,7 @@ export interface ReplicaOptions {
   askPeer: (
     options: { isExpected: boolean; signal: AbortSignal },
   ) => Promise<DrbdStatus | undefined>;
+  findMounts: () => readonly MountPlace[];
   logger: Logger;
   /** The model test weakens them. */
   rules?: typeof RULES;
@@ -53,18 +56,22 @@ const CONSENT_MS = 120_000;
 const UNCHECKED: Setup = {
   problems: ["has not been checked yet; the log of its master shows whether that fails"],
   isUnsafe: true,
-  hasOwnChanges: false,
 };
 
 export class Replica {
   readonly #options: ReplicaOptions;
   readonly #rules: typeof RULES;
   readonly #queue = new KeyedQueue();
+  readonly #mounts = new MountPlaces();
   #term: Term | undefined;
   #setup = UNCHECKED;
   #state: ReplicaState | undefined;
   /** Replaced when the replicas are not in sync. */
   #sync = {};
+  /** As last read while the disk had data. */
+  #generations: Generations | undefined;
+  /** Replaced when the disk has no data, because it then gets another generation. */
+  #data: { isRead?: boolean } = {};
   #record: ReplicaRecord | undefined;
   #newest: ReplicaRecord | undefined;
   #saved: ReplicaRecord | undefined;
@@ -79,7 +86,9 @@ export class Replica {
 
   get status(): DrbdStatus {
     const facts = this.#observe();
-    const { problems, hasOwnChanges } = this.#setup;
+    const problems = [...this.#setup.problems, ...this.#misplacement];
+    const hasOwnChanges = this.#data.isRead && this.#generations!.left !== undefined;
+    const mounts = this.#mounts.own;
     const problem = this.#isServing(facts.state) && facts.state.disk === "UpToDate"
       ? undefined
       : this.#refusal(facts)?.reason;
@@ -91,6 +100,7 @@ export class Replica {
       ...problem && { problem },
       ...problems.length > 0 && { unsafe: problems },
       ...hasOwnChanges && { hasOwnChanges },
+      ...mounts.length > 0 && { mounts },
       ...this.#newest && { record: this.#newest },
     };
   }
@@ -127,13 +137,46 @@ export class Replica {
     using either = new AnySignal([signal, term.ended]);
     await this.inspect(either.signal);
     if (!this.#isServing(this.#observe().state)) await this.#becomePrimary(term, either.signal);
+    await this.readGenerations(either.signal);
     await this.#update(term, () => this.#wanted(term), either.signal);
+  }
+
+  /** Rejects if a mount is beside the replica, and records those on it. Any unit can make a device appear. */
+  async requireMounts(signal: AbortSignal): Promise<void> {
+    const term = this.#term;
+    await this.compareMounts({ isExpected: false, signal });
+    if (this.#misplacement.length > 0) throw new Error(this.#unsafeSetting!.reason);
+    const recorded = this.#newest?.mounts ?? [];
+    if (term && !isDeepStrictEqual(this.#mounts.toRecord(recorded), recorded)) {
+      await this.#update(term, () => this.#wanted(term), signal);
+    }
+  }
+
+  /** Call this regularly. */
+  async compareMounts(options: Parameters<ReplicaOptions["askPeer"]>[0]): Promise<void> {
+    this.#mounts.seeOwn(this.#options.findMounts());
+    if (this.#mounts.isAnyBeside) await this.#askPeer(options);
+  }
+
+  /** Call this after each change of the state. */
+  readGenerations(signal: AbortSignal): Promise<void> {
+    // In a queue, so that no earlier answer replaces a later one.
+    return this.#queue.run("generations", async () => {
+      if (!hasData(this.#observe().state)) return;
+      const data = this.#data;
+      const generations = await this.#options.resource.generations(signal);
+      this.#observe();
+      if (data !== this.#data) return;
+      this.#generations = generations;
+      data.isRead = true;
+    });
   }
 
   /** Why this replica could not be promoted after its peer was switched off. */
   async whyNotAlone(leadership: Leadership, signal: AbortSignal): Promise<string | undefined> {
     const { store, resource: { name: resource } } = this.#options;
     this.see((await store.read(leadership, signal)).record);
+    await this.readGenerations(signal);
     const facts = this.#observe();
     const verdict = this.#rules.mayLeadAlone(facts);
     if (verdict.kind !== "refused" || this.#hasConsent(facts.state)) {
@@ -145,6 +188,7 @@ export class Replica {
   /** Lets this replica be promoted although it may be stale. Returns why that is refused. */
   async accept(signal: AbortSignal): Promise<string | undefined> {
     const peer = await this.#askPeer({ isExpected: true, signal });
+    await this.readGenerations(signal);
     const facts = this.#observe();
     if (!hasData(facts.state)) return this.#refusal(facts)!.reason;
     if (peer?.isCurrent) return "the other master is running, and has a current replica";
@@ -225,14 +269,17 @@ export class Replica {
   }
 
   async #becomePrimary(term: Term, signal: AbortSignal): Promise<void> {
-    const { resource, host, logger } = this.#options;
+    const { resource, store, host, logger } = this.#options;
     term.isPromoted = false;
+    if (!term.written) this.see((await store.read(term.leadership, signal)).record);
+    this.#mounts.seeOwn(this.#options.findMounts());
+    await this.#askPeer({ isExpected: false, signal });
     if (this.#unsafeSetting) throw new Error(this.#unsafeSetting.reason);
     // DRBD would not ask its peer or the handler about a replica that is primary already.
     await this.#queue.run("", () => resource.demote(signal));
+    await this.readGenerations(signal);
     const isConnected = this.#rules.mayPromote(this.#observe()).kind === "connected";
     if (!isConnected) {
-      await this.#askPeer({ isExpected: false, signal });
       await this.#update(term, () => {
         const facts = this.#observe();
         if (this.#hasConsent(facts.state)) return { only: host, isForced: true };
@@ -241,7 +288,10 @@ export class Replica {
         return { only: host };
       }, signal);
     }
-    const isForced = this.#observe().state.disk === "Outdated" && term.written?.isForced === true;
+    const { disk } = this.#observe().state;
+    // With an invalid file, DRBD cannot call the handler, which would agree.
+    const isForced = disk === "Outdated" && term.written?.isForced === true ||
+      disk === "UpToDate" && this.#setup.hasInvalidFile === true;
     await resource.promote({ isForced: isForced && !isConnected, signal });
     if (isConnected && !hasPeer(this.#observe().state)) {
       throw new Error("the peer was lost during the promotion");
@@ -252,8 +302,12 @@ export class Replica {
 
   #wanted({ isPromoted }: Term): Wanted | undefined {
     const { host, peer } = this.#options;
-    const { state } = this.#observe();
-    if (isPromoted) return this.#rules.currentReplicas(state, { host, peer: peer() });
+    const facts = this.#observe();
+    const { state } = facts;
+    // A term outlasts a stop of the program, during which the disk can be replaced.
+    if (isPromoted && (state.role === "Primary" || !this.#rules.refuseGeneration(facts))) {
+      return this.#rules.currentReplicas(state, { host, peer: peer() });
+    }
     return this.#hasConsent(state) ? { only: host, isForced: true } : undefined;
   }
 
@@ -261,7 +315,8 @@ export class Replica {
   #update(term: Term, decide: () => Wanted | undefined, signal: AbortSignal): Promise<void> {
     const { store, logger } = this.#options;
     const isDone = (wanted: Wanted | undefined): boolean =>
-      wanted === undefined || wanted.only === term.written!.only && !wanted.isForced;
+      wanted === undefined ||
+      !wanted.isForced && isDeepStrictEqual(this.#compose(term, wanted), term.written);
     return this.#queue.run("", async () => {
       if (term.written && term.written.serial === this.#record?.serial && isDone(decide())) return;
       while (true) {
@@ -271,8 +326,7 @@ export class Replica {
         const wanted = decide();
         if (wanted === undefined) return;
         const serial = Math.max(old?.serial ?? 0, this.#newest?.serial ?? 0) + 1;
-        const kept = old?.only === wanted.only ? old : undefined;
-        const record = { since: new Date().toISOString(), ...kept, ...wanted, serial };
+        const record = { ...this.#compose(term, wanted), serial };
         term.written = undefined;
         if (!await store.write(term.leadership, { record, version }, signal)) continue;
         this.see(term.written = record);
@@ -281,11 +335,31 @@ export class Replica {
     });
   }
 
+  /** The next record, but with the serial of the present one. */
+  #compose({ isPromoted }: Term, wanted: Wanted): ReplicaRecord {
+    const old = this.#record;
+    const kept = old?.only === wanted.only ? old : undefined;
+    const own = wanted.only ? this.#generations : undefined;
+    const mounts = this.#mounts.toRecord(this.#newest?.mounts);
+    return {
+      serial: old?.serial ?? 0,
+      since: kept?.since ?? new Date().toISOString(),
+      ...kept?.isForced && { isForced: true },
+      ...wanted,
+      // Until the promotion, the former primary can return as a source without any loss.
+      ...own && (isPromoted || kept?.generation) && { generation: own.current },
+      ...own && { stale: this.#rules.staleGenerations(this.#newest, own) },
+      ...mounts.length > 0 && { mounts },
+    };
+  }
+
   async #askPeer(
     options: Parameters<ReplicaOptions["askPeer"]>[0],
   ): Promise<DrbdStatus | undefined> {
     const peer = await this.#options.askPeer(options);
-    if (peer?.resource !== this.#options.resource.name) return undefined;
+    const isOwn = peer?.resource === this.#options.resource.name;
+    this.#mounts.seePeer(isOwn ? peer.mounts : undefined);
+    if (!isOwn) return undefined;
     this.#newest = this.#rules.newestRecord(this.#observe(), peer.record);
     return peer;
   }
@@ -302,8 +376,10 @@ export class Replica {
     if (has !== had) resource.hasProof = has;
     const hasProof = has && (had || resource.hasProof);
     if (!isInSync(state)) this.#sync = {};
+    if (!hasData(state)) this.#data = {};
     this.#state = state;
-    const facts = { host, state, record: this.#record, newest: this.#newest, hasProof };
+    const generation = this.#data.isRead ? this.#generations!.current : undefined;
+    const facts = { host, state, record: this.#record, newest: this.#newest, hasProof, generation };
     return { ...facts, newest: this.#newest = this.#rules.newestRecord(facts) };
   }
 
@@ -322,9 +398,14 @@ export class Replica {
     return verdict.kind === "refused" ? explainRefusal(verdict, { resource, ...facts }) : undefined;
   }
 
+  get #misplacement(): string[] {
+    const place = this.#mounts.findMisplaced(this.#newest?.mounts);
+    return place ? [describeMisplaced(place)] : [];
+  }
+
   get #unsafeSetting(): Pick<Defect, "reason" | "advice"> | undefined {
-    const { isUnsafe, problems: [problem] } = this.#setup;
-    if (!isUnsafe) return undefined;
+    const [problem] = this.#setup.isUnsafe ? this.#setup.problems : this.#misplacement;
+    if (problem === undefined) return undefined;
     const reason = `its DRBD resource ${this.#options.resource.name} ${problem}`;
     return { reason, advice: "Correct that on its host" };
   }

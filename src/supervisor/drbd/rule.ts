@@ -15,6 +15,15 @@ export interface ReplicaState {
   isSuspended?: boolean;
   /** Present while a resynchronization runs. */
   syncedPercent?: number;
+  /** What a resynchronization would have to copy; absent if nothing. */
+  outOfSyncKib?: number;
+}
+
+/** DRBD's names for the data on a disk. A resynchronization gives the target the generation of the source. */
+export interface Generations {
+  current: string;
+  /** Where it has left its peer behind; absent if it has no writes that its peer lacks. */
+  left?: string;
 }
 
 /** Which replicas have all acknowledged writes. */
@@ -27,6 +36,12 @@ export interface ReplicaRecord {
   since: string;
   /** An operator has chosen `only`, and accepted the loss. */
   isForced?: boolean;
+  /** The generation of `only`, once that can get writes. */
+  generation?: string;
+  /** The generations that lack writes of `only`, whichever disk has them. */
+  stale?: string[];
+  /** The listed mounts that rest on the resource. */
+  mounts?: string[];
 }
 
 export interface ReplicaFacts {
@@ -38,6 +53,8 @@ export interface ReplicaFacts {
   newest?: ReplicaRecord;
   /** See `keepsProof()`. */
   hasProof: boolean;
+  /** Absent until it has been read after a resynchronization. */
+  generation?: string;
 }
 
 export type Verdict =
@@ -47,18 +64,29 @@ export type Verdict =
   | { kind: "recorded" }
   /** Not even an operator can promote it. */
   | { kind: "refused"; why: "no-data" }
-  | { kind: "refused"; why: "outdated" | "no-record" | "unproven" }
-  | { kind: "refused"; why: "behind"; record: ReplicaRecord };
+  | { kind: "refused"; why: "outdated" | "no-record" | "unproven" | "unread" }
+  | { kind: "refused"; why: "behind" | "stale"; record: ReplicaRecord };
 
 const COMPLETE = ["UpToDate", "Consistent", "Outdated"];
+/** Only interrupted resynchronizations add more, and their target has no data. */
+const MAX_STALE = 8;
 
 export function mayPromote(facts: ReplicaFacts): Verdict {
   const { state } = facts;
-  return state.disk === "UpToDate" && hasPeer(state) ? { kind: "connected" } : mayLeadAlone(facts);
+  if (state.disk !== "UpToDate" || !hasPeer(state)) return mayLeadAlone(facts);
+  return refuseGeneration(facts) ?? { kind: "connected" };
+}
+
+/** DRBD fills a new disk from any replica, and then calls both `UpToDate`. */
+export function refuseGeneration({ newest, generation }: ReplicaFacts): Verdict | undefined {
+  if (!newest?.stale?.length) return undefined;
+  if (generation === undefined) return { kind: "refused", why: "unread" };
+  if (newest.stale.includes(generation)) return { kind: "refused", why: "stale", record: newest };
 }
 
 /** The verdict if the peer is absent, or were lost now. */
-export function mayLeadAlone({ host, state, record, newest, hasProof }: ReplicaFacts): Verdict {
+export function mayLeadAlone(facts: ReplicaFacts): Verdict {
+  const { host, state, record, newest, hasProof } = facts;
   if (!hasData(state)) return { kind: "refused", why: "no-data" };
   if (record === undefined) return { kind: "refused", why: "no-record" };
   // After a restore, nothing shows which of the two is right.
@@ -70,7 +98,8 @@ export function mayLeadAlone({ host, state, record, newest, hasProof }: ReplicaF
   }
   // The leader may have died before it could record a disk error of this host.
   const isProven = hasProof && state.disk === "UpToDate" || records.every(({ only }) => only);
-  return isProven ? { kind: "recorded" } : { kind: "refused", why: "unproven" };
+  return refuseGeneration(facts) ??
+    (isProven ? { kind: "recorded" } : { kind: "refused", why: "unproven" });
 }
 
 /** What a leader that was promoted must record; undefined if the record can stay. */
@@ -83,6 +112,12 @@ export function currentReplicas(
   if (state.role !== "Primary") return undefined;
   if (state.disk === "UpToDate") return { only: hosts.host };
   return state.peerDisk === "UpToDate" && hosts.peer ? { only: hosts.peer } : undefined;
+}
+
+/** For a record of one replica, by a leader whose own generation is, or last was, current. */
+export function staleGenerations(old: ReplicaRecord | undefined, own: Generations): string[] {
+  return [...new Set([...old?.stale ?? [], old?.generation, own.left])]
+    .filter((one) => one !== undefined).filter((one) => one !== own.current).slice(-MAX_STALE);
 }
 
 /**
@@ -100,11 +135,18 @@ export function newestRecord(
   seen = record,
 ): ReplicaRecord | undefined {
   const lead = (seen?.serial ?? -1) - (newest?.serial ?? 0);
-  const next = lead > 0 || lead === 0 && excludes(seen!, host) ? seen : newest;
-  if (next?.only === undefined || !isInSync(state)) return next;
+  let next = lead > 0 || lead === 0 && excludes(seen!, host) ? seen : newest;
+  if (next === undefined) return undefined;
+  const stale = new Set((lead === 0 ? [newest, seen] : [next]).flatMap((one) => one?.stale ?? []));
+  // Its leader may have died before it could record that it has left this generation.
+  const diskOfOnly = next.only === host ? state.disk : isConnected(state) && state.peerDisk;
+  if (next.generation && diskOfOnly === "Inconsistent") stale.add(next.generation);
+  if (stale.size > 0) next = { ...next, stale: [...stale] };
+  if (next.only === undefined || !isInSync(state)) return next;
   // From now on, this replica can fall behind before the leader has recorded both.
   const isObsolete = next.only === host || record !== undefined && record.only === undefined;
-  return isObsolete ? { serial: next.serial, since: next.since } : next;
+  const { only: _only, isForced: _isForced, generation: _generation, ...ofBoth } = next;
+  return isObsolete ? ofBoth : next;
 }
 
 export function hasData({ disk }: ReplicaState): boolean {

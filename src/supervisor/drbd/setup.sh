@@ -13,8 +13,12 @@ sed -n 's/^version: /version /p' /proc/drbd 2>/dev/null
 as_root drbdadm --dry-run up "$1" 2>/dev/null | label file
 as_root drbdadm --dry-run fence-peer "$1" 2>/dev/null | label handler
 as_root drbdadm --dry-run sh-b-pri "$1" 2>/dev/null | label startup
-running=$(as_root drbdsetup show "$1" 2>/dev/null)
-printf '%s\n' "${running}" | label running
-minor=$(printf '%s\n' "${running}" | sed -n 's/^[[:space:]]*device.*minor \([0-9]*\);/\1/p' | head -n 1)
-[ -z "${minor}" ] || as_root drbdsetup get-gi "${minor}" 2>/dev/null | label generations
+as_root drbdsetup show "$1" 2>/dev/null | label running
+# drbdadm reads the files of all resources, and exits with 10 after an error in any of them.
+backing=$(as_root drbdadm sh-ll-dev "$1" 2>/dev/null)
+[ $? != 10 ] || as_root drbdadm sh-ll-dev "$1" 2>&1 | label invalid
+[ ! -b "${backing}" ] || echo "backing yes"
 for unit in "$2" drbd.service; do systemctl is-enabled -- "${unit}" 2>/dev/null | label boot; done
+# Since drbd-utils 9.31.
+[ ! -L "/etc/systemd/system/drbd-configured.target.wants/$2" ] || systemctl is-enabled drbd-configured.target | label group
+systemctl show -p ActiveState,ExecMainStatus -- "${2%.target}.service" 2>/dev/null | label service

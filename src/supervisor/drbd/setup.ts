@@ -12,10 +12,14 @@ export interface Setup {
   problems: string[];
   /** Whether one of them could lose data, and not only delay the service. */
   isUnsafe: boolean;
-  /** Whether this replica has writes that its peer lacks. If both have, that is a split brain. */
-  hasOwnChanges: boolean;
+  /** The resource runs, but drbdadm fails, and with it each call of the handler. */
+  hasInvalidFile?: boolean;
+  /** Its unit is enabled, and has failed to bring it up. */
+  hasFailedStart?: boolean;
+  hasBackingDevice?: boolean;
 }
 
+type Part = (label: string) => string;
 type Options = ReadonlyMap<string, string>;
 
 export const RUN_DIRECTORY = "/run/masterd-drbd";
@@ -54,51 +58,70 @@ export function judgeSetup(resource: string, text: string): Setup {
   const minor = /^\s*device\b.*\bminor (\d+);/m.exec(part("running"))?.[1];
   if (part("tools") && !part("version")) {
     const problems = [`is down; run modprobe drbd, and drbdadm up ${resource}`];
-    return { problems, isUnsafe: false, hasOwnChanges: false };
+    return { problems, isUnsafe: false };
   }
-  const scope = scopeProblem(resource, part);
-  const unsafe = scope ? [scope] : settingProblems(resource, part);
-  const enable = `systemctl enable --now ${quoted(drbdUnit(resource, "target"))}`;
+  const hasInvalidFile = minor !== undefined && part("invalid") !== "";
+  const scope = scopeProblem(resource, part, hasInvalidFile);
+  const unsafe = scope ? [scope] : settingProblems(resource, part, hasInvalidFile);
+  const [target, service] = part("boot").split("\n").map((state) => state === "enabled");
+  const disabled = target
+    ? part("group") === "disabled" && "drbd-configured.target"
+    : quoted(drbdUnit(resource, "target"));
+  const hasFailedStart = target && part("service").includes("ActiveState=failed") &&
+    !part("service").includes("ExecMainStatus=0");
+  const hasBackingDevice = part("backing") !== "";
   const others = scope ? [] : [
-    minor === undefined && `is down; run drbdadm up ${resource}`,
-    !/^enabled$/m.test(part("boot")) && `does not come up at boot; run ${enable}`,
+    hasInvalidFile &&
+    `would stay down after a reboot, because drbdadm rejects a file (${
+      part("invalid").replace(/\s+/g, " ").slice(0, 300)
+    }); correct it until drbdadm dump succeeds`,
+    minor === undefined &&
+    (hasFailedStart && !hasBackingDevice
+      ? `is down until its backing device appears; drbdadm sh-ll-dev ${resource} names that`
+      : `is down; run drbdadm up ${resource}`),
+    !service && disabled && `does not come up at boot; run systemctl enable --now ${disabled}`,
   ];
   return {
     minor,
-    problems: [...unsafe, ...others.filter((problem) => problem !== false)],
+    problems: [...unsafe, ...others.filter((problem) => typeof problem === "string")],
     isUnsafe: unsafe.length > 0,
-    // The second identifier is that of the bitmap. Its last bit is a flag.
-    hasOwnChanges: /^\w+:(?!0+[01]:)\w+:/.test(part("generations")),
+    ...hasInvalidFile && { hasInvalidFile },
+    ...hasFailedStart && { hasFailedStart, hasBackingDevice },
   };
 }
 
-function scopeProblem(resource: string, part: (label: string) => string): string | undefined {
+function scopeProblem(resource: string, part: Part, hasInvalidFile: boolean): string | undefined {
   if (!part("tools")) return "needs drbdadm; install drbd-utils";
   if (!part("version").startsWith("8.4.")) {
     return `uses DRBD ${part("version").split(" ")[0]}, but masterd.jobmanager.drbd needs 8.4`;
   }
-  const volumes = part("file").match(/ new-minor /g)?.length ?? 0;
-  if (volumes === 0) return `is missing or invalid; drbdadm dump ${resource} shows why`;
-  if (volumes > 1) return "has several volumes; use one, with LVM on it if you need more";
+  const volumes = hasInvalidFile
+    ? part("running").match(/^\s*device\b/gm)
+    : part("file").match(/ new-minor /g);
+  if (volumes === null) return `is missing or invalid; drbdadm dump ${resource} shows why`;
+  if (volumes.length > 1) return "has several volumes; use one, with LVM on it if you need more";
 }
 
-function settingProblems(resource: string, part: (label: string) => string): string[] {
+function settingProblems(resource: string, part: Part, hasInvalidFile: boolean): string[] {
   const optionsOf = (text: string, pattern: RegExp): Options =>
     new Map(Array.from(text.matchAll(pattern), ([, name, value = "yes"]) => [name!, value]));
   const file = optionsOf(part("file"), / --([\w-]+)(?:=(\S+))?/g);
   const running = optionsOf(part("running"), /^\s*([\w-]+)(?:\s+([\w-]+))?\s*;/gm);
   const handler = `/bin/sh ${RUN_DIRECTORY}/${resource}/fence-peer`;
   const hasHandler = part("handler").replaceAll("\\", "").trim().endsWith(` -c ${handler}`);
-  const missing = [
-    ...missingLines(file),
+  const missing = hasInvalidFile ? [] : [
+    ...missingSections(file),
     ...hasHandler ? [] : [`handlers { fence-peer "${handler}"; }`],
   ];
   // A replica without a disk shows no options for it.
-  const unapplied = missingLines(running)
+  const unapplied = missingSections(running)
     .filter((line) => part("running").includes("meta-disk") || !line.startsWith("disk"));
   const adjust = `run drbdadm adjust ${resource}`;
   return [
-    missing.length > 0 && `lacks these lines; add them, and ${adjust}: ${missing.join(" ")}`,
+    // DRBD rejects a section or an option that occurs twice.
+    missing.length > 0 &&
+    "lacks these settings; delete other values of them, put each into the existing section " +
+      `(add only a missing one), and ${adjust}: ${missing.join(" ")}`,
     missing.length === 0 && unapplied.length > 0 &&
     `runs without ${unapplied.join(" ")}; ${adjust}`,
     /\bprimary\b/.test(part("startup")) && "is promoted at boot; remove become-primary-on",
@@ -106,11 +129,13 @@ function settingProblems(resource: string, part: (label: string) => string): str
   ].filter((problem) => problem !== false);
 }
 
-function missingLines(options: Options): string[] {
-  return [
-    ...REQUIRED.filter(([, name, value, unset = value]) => (options.get(name) ?? unset) !== value)
-      .map(([section, name, value]) => `${section} { ${name} ${value}; }`),
+function missingSections(options: Options): string[] {
+  const missing = [
+    ...REQUIRED.filter(([, name, value, unset = value]) => (options.get(name) ?? unset) !== value),
     // Errors on both sides would leave two inconsistent replicas, and DRBD's comparison ignores which is newer.
-    ...options.get("on-io-error") === "pass_on" ? ["disk { on-io-error detach; }"] : [],
+    ...options.get("on-io-error") === "pass_on" ? [["disk", "on-io-error", "detach"]] : [],
   ];
+  return [...Map.groupBy(missing, ([section]) => section)].map(([section, settings]) =>
+    `${section} { ${settings.map(([, name, value]) => `${name} ${value};`).join(" ")} }`
+  );
 }

@@ -3,6 +3,7 @@
 import * as v from "valibot";
 import { Amount, Flag, orAbsent, Printable, validItems } from "../../base/schema.ts";
 import { shortText } from "../../base/text/printable.ts";
+import { MountPlace } from "./mounts.ts";
 import { RecordFields } from "./record.ts";
 import { isConnected, type ReplicaState, type Verdict } from "./rule.ts";
 
@@ -18,6 +19,7 @@ export const DrbdStatus = v.object({
   peerDisk: Printable,
   isSuspended: orAbsent(v.boolean()),
   syncedPercent: orAbsent(Amount),
+  outOfSyncKib: orAbsent(Amount),
   /** It may be promoted now, or already was. */
   isCurrent: Flag,
   /** It could be promoted if its peer were lost now. */
@@ -27,6 +29,7 @@ export const DrbdStatus = v.object({
   /** What setup would refuse. */
   unsafe: orAbsent(validItems(Long, 10)),
   hasOwnChanges: orAbsent(v.boolean()),
+  mounts: orAbsent(validItems(MountPlace, 100)),
   /** The newest that this master knows. */
   record: orAbsent(RecordFields),
 });
@@ -52,6 +55,17 @@ export function explainRefusal(
       return stale(
         `${its} has been behind that of ${verdict.record.only} since ${verdict.record.since}`,
       );
+    case "stale":
+      return {
+        reason: `${its} lacks the writes since ${verdict.record.since}`,
+        advice:
+          "If the only disk that had them was replaced or overwritten, run `masterd promote-replica` on this host",
+      };
+    case "unread":
+      return {
+        reason: `${its} has not been checked yet`,
+        advice: "Wait a moment; if nothing changes, read the log of that master",
+      };
     case "outdated":
       return stale(`${its} is behind: DRBD has marked it as Outdated`);
     case "no-record":

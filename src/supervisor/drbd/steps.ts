@@ -9,10 +9,12 @@ import {
   keepWatching,
   warnOnce,
 } from "../../election/watch_loop.ts";
+import type { Member } from "../units/members.ts";
 import { Records } from "./record.ts";
 import { Replica, type ReplicaOptions } from "./replica.ts";
 import type { HostResource } from "./resource.ts";
-import { isConnected } from "./rule.ts";
+import { isConnected, isInSync } from "./rule.ts";
+import type { DrbdStatus } from "./status.ts";
 
 export interface RunningReplica extends AsyncDisposable {
   replica: Replica;
@@ -25,10 +27,12 @@ interface StepOptions extends Pick<ReplicaOptions, "host" | "peer" | "askPeer" |
   place: { path: string; acl: readonly Acl[]; file: string };
   /** Whether no unit and no cleanup may still need the device. */
   holdsNothing: () => boolean;
+  members: () => readonly Member[];
 }
 
 const FAST_MS = 200;
 const SLOW_MS = 1000;
+const MOUNTS_MS = 3000;
 /** The checks start processes. They run this rarely, unless the state has changed or they have found a problem. */
 const INSPECTION_MS = { usual: 60_000, afterProblem: 10_000 };
 /** A handler that works needs less time. */
@@ -37,7 +41,11 @@ const RESUME_AFTER_MS = 10_000;
 export function runReplica(options: StepOptions): RunningReplica {
   const { resource, source, place, holdsNothing, logger } = options;
   const store = new Records({ resource: resource.name, ...place });
-  const replica = new Replica({ ...options, store });
+  const replica = new Replica({
+    ...options,
+    store,
+    findMounts: () => resource.placesOf(options.members()),
+  });
   const closed = new AbortController();
   const { signal } = closed;
   const every = async (ms: number, failure: string, step: () => unknown): Promise<void> => {
@@ -47,20 +55,16 @@ export function runReplica(options: StepOptions): RunningReplica {
     }
   };
 
-  let inspected = { state: "", at: -Infinity };
-  const inspect = async (): Promise<void> => {
-    const { status } = replica;
-    const state = [status.role, status.disk, status.peerDisk, isConnected(status)].join();
-    const at = monotonicNow();
-    const isUnchanged = state === inspected.state;
-    if (
-      isUnchanged && at - inspected.at < INSPECTION_MS[status.unsafe ? "afterProblem" : "usual"]
-    ) {
-      return;
-    }
-    await replica.inspect(signal);
-    inspected = { state, at };
-  };
+  const inspect = afterChange(replica, {
+    check: () => replica.inspect(signal),
+    hasProblem: ({ unsafe }) => unsafe !== undefined,
+  });
+  const readGenerations = afterChange(replica, {
+    check: () => replica.readGenerations(signal),
+    hasProblem: (status) => !isInSync(status) || !status.isCurrent,
+    // A short resynchronization can pass between two observations.
+    detailOf: ({ isSuspended, isCurrent, record }) => [isSuspended, isCurrent, record?.serial],
+  });
 
   let writableAt = monotonicNow();
   const repair = async (): Promise<void> => {
@@ -84,7 +88,13 @@ export function runReplica(options: StepOptions): RunningReplica {
     every(FAST_MS, "cannot record the current replicas", () => replica.keepRecord()),
     every(FAST_MS, "cannot keep a copy of the record", () => replica.saveNewest()),
     every(SLOW_MS, "cannot ask the other master", () => replica.seekProof(signal)),
+    every(FAST_MS, "cannot read the generation of the data", readGenerations),
     every(SLOW_MS, "cannot check the resource", inspect),
+    every(
+      MOUNTS_MS,
+      "cannot check the mounts",
+      () => replica.compareMounts({ isExpected: true, signal }),
+    ),
     every(SLOW_MS, "cannot correct the state of the replica", repair),
   ]);
   return {
@@ -93,5 +103,26 @@ export function runReplica(options: StepOptions): RunningReplica {
       closed.abort();
       await tasks;
     },
+  };
+}
+
+function afterChange(
+  replica: Replica,
+  { check, hasProblem, detailOf }: {
+    check: () => Promise<void>;
+    hasProblem: (status: DrbdStatus) => boolean;
+    detailOf?: (status: DrbdStatus) => unknown[];
+  },
+): () => Promise<void> {
+  let checked = { state: "", at: -Infinity };
+  return async () => {
+    const { status } = replica;
+    const { role, disk, peerDisk } = status;
+    const state = [role, disk, peerDisk, isConnected(status), detailOf?.(status)].join();
+    const at = monotonicNow();
+    const intervalMs = INSPECTION_MS[hasProblem(status) ? "afterProblem" : "usual"];
+    if (state === checked.state && at - checked.at < intervalMs) return;
+    await check();
+    checked = { state, at };
   };
 }

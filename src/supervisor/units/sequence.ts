@@ -17,16 +17,18 @@ import {
 import { isListed, type Member, startsAtBoot, triggersOf } from "./members.ts";
 import { isSettled, isUnitStopped, unitCondition } from "./systemctl.ts";
 import { type StartedUnit, UnitMonitor } from "./unit_monitor.ts";
-import { typeOf } from "./unit_name.ts";
+import { isMount, typeOf } from "./unit_name.ts";
 import type { UnitFailure } from "./unit_status.ts";
 
-interface SequenceOptions {
+export interface SequenceOptions {
   host: HostUnits;
   jobs: UnitJobs;
   limits: () => UnitLimits;
   environment: RunContext["environment"];
   /** Called when a unit may have acquired something. */
   onStarted: () => void;
+  /** Rejects if a mount is on the wrong device. */
+  requireMounts?: (signal: AbortSignal) => Promise<void>;
   logger: Logger;
   /** Aborts when the guard has cleaned up. */
   ended: AbortSignal;
@@ -133,15 +135,20 @@ export class UnitSequence {
     unit: string,
     signal: AbortSignal,
   ): Promise<StartFailure & UnitFailure | undefined> {
-    const { host, jobs, environment, limits } = this.#options;
+    const { host, jobs, environment, limits, requireMounts } = this.#options;
     let own: StartFailure | undefined;
     let earlier: UnitFailure | undefined;
     const start = async (signal: AbortSignal): Promise<void> => {
+      if (isMount(unit)) await requireMounts?.(signal);
       // A hook or an earlier unit may have mounted something since the survey.
       const [wrong] = host.findWrongMounts(this.started.length + 1);
       if (wrong) throw new Error(`${wrong.unit} ${wrong.detail}`);
       host.gates.open(unit, environment);
       own = await jobs.start(host.member(unit), signal);
+      if (own || !isMount(unit)) return;
+      this.#options.onStarted();
+      // The start of a mount can create its device, as with LUKS.
+      await requireMounts?.(signal);
     };
     const watch = async (signal: AbortSignal): Promise<void> => {
       await delay(QUICK_START_MS, { signal });

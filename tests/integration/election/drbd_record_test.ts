@@ -46,7 +46,7 @@ Deno.test("the handler succeeds after the leader has recorded itself, and fails 
     run([, verb]) {
       if (verb === "primary") state = state.replace("ro:Secondary", "ro:Primary");
       if (verb === "secondary") state = state.replace("ro:Primary", "ro:Secondary");
-      return Promise.resolve(SETUP);
+      return Promise.resolve(verb === "get-gi" ? "9F85E5F1C9D04A4F:0000000000000000:" : SETUP);
     },
   });
   const place = { path: layout.drbd, acl: OPEN_ACL, file: directory.path("newest") };
@@ -57,7 +57,7 @@ Deno.test("the handler succeeds after the leader has recorded itself, and fails 
     (await new Deno.Command("sh", { args: [directory.path("r0/fence-peer")] }).output()).code;
   await using running = runReplica({
     ...{ host: "a", peer: () => "b", askPeer: () => Promise.resolve(undefined) },
-    ...{ resource, place, holdsNothing: () => true, logger: SILENT_LOGGER },
+    ...{ resource, place, holdsNothing: () => true, members: () => [], logger: SILENT_LOGGER },
     source: { connected: () => Promise.resolve(election.observer) },
   });
   {

@@ -50,7 +50,7 @@ export const TABLE: Table = {
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-delayed workers-rejected
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
-    drbd-blocked drbd-degraded drbd-split-brain drbd-unsafe
+    drbd-blocked drbd-degraded drbd-differs drbd-split-brain drbd-unsafe drbd-unused
     cleanup-unfinished fence-device-unusable fence-doubt fence-failed fence-pending
     disk-held port-taken-on-standby unit-changing unit-escaped unit-unsafe
     disk-missing disk-stalled

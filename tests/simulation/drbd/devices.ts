@@ -1,6 +1,6 @@
 /** A stand-in for DRBD 8.4 with `fencing resource-and-stonith`, after drbd_state.c, drbd_nl.c and drbd_receiver.c. */
 
-import type { ReplicaState } from "../../../src/supervisor/drbd/rule.ts";
+import type { Generations, ReplicaState } from "../../../src/supervisor/drbd/rule.ts";
 
 /** One call of the fence-peer handler. */
 interface Handler {
@@ -22,8 +22,9 @@ export class Device {
   peerRole = "Secondary";
   isLinked = true;
   isSuspended = false;
-  /** The writes on the disk. A new generation identifier counts as one. */
+  /** The writes on the disk. Going on alone counts as one. */
   data = new Set<number>();
+  generations: Generations = { current: "first" };
   handlers: Handler[] = [];
   #connections = 0;
   #exposed = new Set<number>();
@@ -76,7 +77,10 @@ export class Device {
     if (!this.isLinked) return;
     const primary = [this, this.peer].find(({ role }) => role === "Primary");
     if (primary && primary.disk !== "UpToDate") return;
-    if (primary?.peer.disk === "UpToDate") primary.peer.disk = primary.peerDisk = "Outdated";
+    if (primary?.peer.disk === "UpToDate") {
+      primary.peer.disk = primary.peerDisk = "Outdated";
+      primary.#leavePeer();
+    }
     this.cutLink();
     this.noticeLoss();
     this.peer.noticeLoss();
@@ -100,7 +104,10 @@ export class Device {
   }
 
   resume(): void {
-    if (this.isSuspended) this.data.add(++names);
+    if (this.isSuspended) {
+      this.data.add(++names);
+      this.#leavePeer();
+    }
     this.isSuspended = false;
   }
 
@@ -113,6 +120,7 @@ export class Device {
         return false;
       }
       this.peer.peerRole = "Primary";
+      for (const one of [this, this.peer]) if (one.peerDisk === "Diskless") one.#leavePeer();
     } else {
       const usable = ["UpToDate", "Consistent", ...isForced ? ["Outdated", "Inconsistent"] : []];
       if (!usable.includes(this.disk)) return false;
@@ -120,6 +128,7 @@ export class Device {
       this.disk = "UpToDate";
       if (this.peerDisk === "DUnknown") this.peerDisk = "Outdated";
       this.data.add(++names);
+      this.#leavePeer();
     }
     this.role = "Primary";
     return true;
@@ -138,7 +147,27 @@ export class Device {
     }
     this.#stored = { disk: this.disk, isPeerOutdated: this.peerDisk === "Outdated" };
     this.disk = "Diskless";
-    if (this.isLinked) this.peer.peerDisk = "Diskless";
+    if (!this.isLinked) return;
+    this.peer.peerDisk = "Diskless";
+    if ([this.role, this.peer.role].includes("Primary")) this.peer.#leavePeer();
+  }
+
+  /** Whether its disk, attached or not, can be the source of a resynchronization. */
+  get isComplete(): boolean {
+    return (this.disk === "Diskless" ? this.#stored.disk : this.disk) !== "Inconsistent";
+  }
+
+  /** Unlike `hasSplitBrain`, also if DRBD refuses to attach one of the disks for that reason. */
+  get hasDiverged(): boolean {
+    return [this, this.peer].every((one) => one.isComplete && !one.data.isSubsetOf(one.peer.data));
+  }
+
+  /** `drbdadm create-md` on a new disk. */
+  replaceDisk(): void {
+    this.detach();
+    this.data = new Set();
+    this.generations = { current: "just created" };
+    this.#stored = { disk: "Inconsistent", isPeerOutdated: false };
   }
 
   attach(): void {
@@ -177,8 +206,12 @@ export class Device {
     if (!this.isLinked || this.peer.disk !== "UpToDate") return;
     if (this.disk === "Inconsistent") {
       this.data = new Set(this.peer.data);
+      this.generations = { current: this.peer.generations.current };
       this.disk = "UpToDate";
-    } else this.peerDisk = "UpToDate";
+    } else {
+      this.peerDisk = "UpToDate";
+      if (this.disk === "UpToDate") this.generations = { current: this.generations.current };
+    }
   }
 
   get hasSplitBrain(): boolean {
@@ -187,15 +220,27 @@ export class Device {
     );
   }
 
+  #leavePeer(): void {
+    const { current, left } = this.generations;
+    if (this.disk === "UpToDate" && !left) {
+      this.generations = { current: `${++names}`, left: current };
+    }
+  }
+
   /** The handshake. Without a second disk, nothing is compared. */
   #compare(): boolean {
     const both = [this, this.peer];
     const diskless = both.find(({ disk }) => disk === "Diskless");
     if (this.hasSplitBrain || diskless?.role === "Primary" && !this.isConnected) return false;
     const target = diskless ? undefined : both.find(({ disk }) => disk === "Inconsistent") ??
-      both.find((one) => !one.peer.data.isSubsetOf(one.data));
+      both.find((one) => !one.peer.data.isSubsetOf(one.data)) ??
+      both.find((one) => one.generations.current === one.peer.generations.left);
     if (target?.role === "Primary" && target.disk === "UpToDate") return false;
-    if (target) target.disk = "Inconsistent";
+    if (target) {
+      target.disk = "Inconsistent";
+      target.generations = { current: `sync ${++names}` };
+      target.peer.generations = { ...target.peer.generations, left: target.generations.current };
+    }
     for (const one of both) {
       if (["Consistent", "Outdated"].includes(one.disk)) one.disk = "UpToDate";
     }

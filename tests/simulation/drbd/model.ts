@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { SILENT_LOGGER } from "../../../src/base/log/logger.ts";
 import type { Leadership } from "../../../src/election/leadership.ts";
+import type { MountPlace } from "../../../src/supervisor/drbd/mounts.ts";
 import type { RecordStore, StoredRecord } from "../../../src/supervisor/drbd/record.ts";
 import { Replica, type ReplicaOptions } from "../../../src/supervisor/drbd/replica.ts";
 import type { Resource } from "../../../src/supervisor/drbd/resource.ts";
@@ -21,7 +22,8 @@ export interface Host {
   hasProof: boolean;
   /** On its disk. */
   newest?: ReplicaRecord;
-  daemon?: { replica: Replica; busy: Set<string> };
+  mounts?: MountPlace[];
+  daemon?: { replica: Replica; busy: Set<string>; identified?: string };
 }
 
 interface Term {
@@ -49,6 +51,8 @@ export class Model {
   losesReplies = true;
   /** Those that no operator has given up. */
   acknowledged = new Set<number>();
+  /** An operator has replaced a disk that had writes which the other lacks, or that a record names alone. */
+  hasReplacedOnlyDisk = false;
   #wasForced = false;
   #calls: Call[] = [];
   readonly #backups: StoredRecord[] = [{}];
@@ -70,6 +74,7 @@ export class Model {
     read: ({ daemon }: Host) => this.isZooKeeperUp && daemon?.replica.see(this.node.record),
     observe: ({ daemon }: Host) => daemon?.replica.answerHandlers(),
     record: (host: Host) => this.#run(host, "record", (replica) => replica.keepRecord()),
+    identify: (host: Host) => this.#identify(host),
     prove: (host: Host) => this.#run(host, "prove", (replica) => replica.seekProof(NEVER)),
     save: (host: Host) => this.#run(host, "save", (replica) => replica.saveNewest()),
     resume: (host: Host) => this.#run(host, "resume", (replica) => replica.resumeWrites()),
@@ -99,6 +104,7 @@ export class Model {
     cutLink: ({ device }: Host) => device.cutLink(),
     disconnect: ({ device }: Host) => device.disconnect(),
     failDisk: ({ device }: Host) => device.detach(),
+    replaceDisk: (host: Host) => this.#replaceDisk(host),
     powerCut: (host: Host) => this.#powerCut(host),
     crash: (host: Host) => this.#crash(host),
     endTerm: (host: Host) => this.#endTerm(host),
@@ -120,6 +126,10 @@ export class Model {
     });
   }
 
+  compareMounts(host: Host): void {
+    this.#run(host, "mounts", (one) => one.compareMounts({ isExpected: true, signal: NEVER }));
+  }
+
   /** A rare case needs a few faults in a row, while some steps stall. So each seed, and each stretch, omits some. */
   async runRandomly(stretches: number): Promise<void> {
     const some = (steps: object, share: number) =>
@@ -132,10 +142,10 @@ export class Model {
       const steps = [
         ...some(this.progress, this.#pick([0.6, 1])),
         ...some(this.repairs, this.#pick([0, 0.5, 1])),
-        ...Array(6).fill(["complete", complete]),
-        ...Array(2).fill(["write", write]),
+        ...Array(14).fill(["complete", complete]),
+        ...Array(3).fill(["write", write]),
       ];
-      for (let left = this.#pick([3, 20, 80, 200]); left > 0; left--) await take(this.#pick(steps));
+      for (let left = this.#pick([3, 25, 110, 270]); left > 0; left--) await take(this.#pick(steps));
       await take(this.#pick(faults));
     }
   }
@@ -143,7 +153,7 @@ export class Model {
   /** Takes these steps on both hosts, until all that follows from them has happened. */
   async settle(steps: Record<string, (host: Host) => unknown> = this.progress): Promise<void> {
     this.losesReplies = false;
-    for (let round = 0; round < 12; round++) {
+    for (let round = 0; round < 20; round++) {
       for (const [name, step] of Object.entries(steps)) {
         for (const host of this.hosts) await this.step(name, step, host);
       }
@@ -166,10 +176,11 @@ export class Model {
   toString(): string {
     const hosts = this.hosts.map(({ name, device, hasProof, daemon }) =>
       `${name}${daemon ? "" : " (no daemon)"}: ${device.role}/${device.peerRole} ` +
-      `${device.disk}/${device.peerDisk}${hasProof ? " proof" : ""}`
+      `${device.disk}/${device.peerDisk} ${device.generations.current}${hasProof ? " proof" : ""}`
     );
-    const { serial = 0, only = "both", isForced } = this.node.record ?? {};
-    const record = `record ${serial} ${only}${isForced ? " forced" : ""}`;
+    const { serial = 0, only = "both", isForced, generation = "", stale = [] } = this.node.record ??
+      {};
+    const record = `record ${serial} ${only}${isForced ? " forced" : ""} ${generation} [${stale}]`;
     const term = `${this.term?.host.name} ${this.term?.areUnitsRunning ? "serves" : "leads"}`;
     return [...hosts, record, term].join(" | ");
   }
@@ -186,6 +197,7 @@ export class Model {
         const status = await this.#call({ owner: host }, () => peer.daemon?.replica.status);
         return await this.#call({ owner: host }, () => this.#isLost() ? undefined : status);
       },
+      findMounts: () => host.mounts ?? [],
       logger: SILENT_LOGGER,
       rules: this.rules,
     });
@@ -199,7 +211,8 @@ export class Model {
     return {
       name: "r0",
       state: () => device.state,
-      inspect: () => Promise.resolve({ problems: [], isUnsafe: false, hasOwnChanges: false }),
+      inspect: () => Promise.resolve({ problems: [], isUnsafe: false }),
+      generations: () => call(() => device.generations),
       async promote({ isForced }) {
         let result = await call(() => device.promote(isForced));
         if (result === "ask") {
@@ -276,6 +289,17 @@ export class Model {
     step(daemon.replica).then(done, done);
   }
 
+  /** Like steps.ts, only after a change or with a problem. */
+  #identify(host: Host): void {
+    const { daemon, device } = host;
+    const state = JSON.stringify([device.state, device.generations]);
+    if (daemon?.identified === state && !daemon.replica.status.problem?.includes("checked")) return;
+    this.#run(host, "identify", (replica) => {
+      daemon!.identified = state;
+      return replica.readGenerations(NEVER);
+    });
+  }
+
   #elect(host: Host): void {
     if (this.term || !host.daemon || !this.isZooKeeperUp) return;
     const lost = new AbortController();
@@ -328,6 +352,17 @@ export class Model {
     host.device.powerOff();
     host.hasProof = false;
     this.#crash(host);
+  }
+
+  /** Assumes that a record excludes the other replica if that is behind, and that no promotion lasts as long as this. */
+  #replaceDisk(host: Host): void {
+    const { device } = host;
+    if (device.role === "Primary" || !device.peer.isComplete) return;
+    if (this.hosts.some(({ daemon }) => daemon?.busy.has("promote"))) return;
+    const isOnly = this.node.record?.only === host.name;
+    if (!isOnly && !this.acknowledged.isSubsetOf(device.peer.data)) return;
+    this.hasReplacedOnlyDisk ||= isOnly;
+    device.replaceDisk();
   }
 
   /** Assumes that a master notices that its replica is detached or disconnected, before that ends. */

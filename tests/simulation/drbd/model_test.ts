@@ -53,7 +53,11 @@ Deno.test("after any faults, a repaired cluster serves, and survives the loss of
       await model.settle({ ...model.progress, ...model.repairs });
     }
     // Only an operator can choose between these.
-    if (model.hosts[0].device.hasSplitBrain) continue;
+    if (model.hosts[0].device.hasDiverged) continue;
+    if (model.hasReplacedOnlyDisk && !serving(model)) {
+      model.faults.force(model.hosts[0]);
+      for (let round = 0; round < 2; round++) await model.settle();
+    }
     const leader = model.term?.host;
     assert.ok(serving(model), `nobody serves with SEED=${seed}`);
     model.faults.powerCut(leader!);
@@ -72,6 +76,9 @@ const WEAKENED: Record<string, Partial<typeof RULES>> = {
   "the proof for a record of both": {
     mayPromote: (facts) =>
       RULES.mayPromote({ ...facts, hasProof: facts.state.disk === "UpToDate" }),
+  },
+  "the stale generations": {
+    mayPromote: (facts) => RULES.mayPromote({ ...facts, generation: "unrecorded" }),
   },
   "the end of the proof at a detach": { keepsProof: () => true },
   "the rule that a peer without a disk is absent": {
@@ -155,7 +162,7 @@ Deno.test("a standby that has not noticed the lost link does not record itself",
   const [model, a, b] = await healthy();
   model.faults.cutLink(a);
   a.device.noticeLoss();
-  await model.settle({ ...model.progress, noticeLoss: () => {} });
+  await model.settle({ ...model.progress, noticeLoss: () => {}, identify: () => {} });
   model.faults.powerCut(a);
   assert.equal(b.daemon!.replica.defect, undefined);
   await model.settle({ ...model.progress, noticeLoss: () => {} });
@@ -242,4 +249,70 @@ Deno.test("an operator can replace a missing record, but not promote an inconsis
     await model.settle();
     assert.equal(serving(model), leader);
   }
+});
+
+Deno.test("both hosts wait for an operator after the only current disk was replaced", async () => {
+  for (const masters of ["run", "are stopped", "hold a term", "record too late"]) {
+    for (const chosen of [0, 1]) {
+      const [model, a, b] = await healthy();
+      const { attach, boot, connect } = model.repairs;
+      const { finishResync, noticeLoss } = model.progress;
+      const copy = { noticeLoss, boot, attach, connect };
+      const skip = (): void => {};
+      model.faults.cutLink(a);
+      await model.settle({
+        ...model.progress,
+        ...masters === "record too late" && { identify: skip },
+      });
+      if (masters === "are stopped") model.hosts.forEach(model.faults.powerCut);
+      else model.faults[masters === "hold a term" ? "restartUnits" : "endTerm"](a);
+      model.faults.replaceDisk(a);
+      const steps = masters === "are stopped" ? {} : { ...model.progress, giveUp: skip };
+      await model.settle({ ...steps, ...copy, finishResync: skip });
+      await model.settle({ ...steps, finishResync });
+      model.hosts.forEach(model.faults.powerCut);
+      await model.settle({ ...copy, ...model.progress });
+      for (const { daemon, device } of [a, b]) {
+        assert.equal(device.disk, "UpToDate");
+        assert.match(daemon!.replica.defect!.reason, /lacks the writes since 2/, masters);
+      }
+      model.faults.force(model.hosts[chosen]!);
+      await model.settle();
+      await model.settle();
+      model.faults.powerCut(model.term!.host);
+      await model.settle();
+      assert.ok(serving(model), masters);
+    }
+  }
+});
+
+Deno.test("a new disk of the stale replica needs no operator, also if no master sees its copy", async () => {
+  const [model, a, b] = await healthy();
+  model.faults.replaceDisk(b);
+  await model.settle();
+  model.hosts.forEach(model.faults.powerCut);
+  await model.settle({ ...model.repairs, finishResync: model.progress.finishResync });
+  await model.settle({
+    ...model.progress,
+    start: (host) => host !== a && model.progress.start(host),
+  });
+  assert.equal(serving(model), "b");
+});
+
+Deno.test("a mount beside the replica bars its host, until both hosts have it there", async () => {
+  const [model, a, b] = await healthy();
+  const place = (isOnReplica: boolean) => [{ unit: "srv.mount", disk: "/dev/x", isOnReplica }];
+  const steps = { ...model.progress, compare: (host: Host) => model.compareMounts(host) };
+  a.mounts = place(true);
+  await model.settle(steps);
+  model.hosts.forEach(model.faults.crash);
+  b.mounts = place(false);
+  await model.settle({ ...steps, start: () => model.progress.start(b) });
+  assert.equal(serving(model), undefined);
+  assert.match(b.daemon!.replica.defect!.reason, /data of srv.mount, but this host mounts .dev.x/);
+  a.mounts = place(false);
+  await model.settle(steps);
+  await model.settle(steps);
+  assert.ok(serving(model));
+  assert.equal(model.node.record!.mounts, undefined);
 });

@@ -2,8 +2,10 @@ import assert from "node:assert/strict";
 import {
   type ClusterStatus,
   collectStatus,
+  judgeForSetup,
   waitUntilHealthy,
 } from "../../../src/diagnosis/cluster_status.ts";
+import { STALE, withReplicas } from "../../support/examples/replicas.ts";
 import type { CollectOptions } from "../../../src/diagnosis/collect/cluster_collector.ts";
 import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
 import { cluster, master, SILENT } from "../../support/examples/snapshots.ts";
@@ -61,4 +63,17 @@ Deno.test("waitUntilHealthy() stops when it is interrupted", async () => {
   const onStatus = () => stop.abort(new Error("enough"));
   const options = { waitMs: 60_000, onStatus, signal: stop.signal };
   await assert.rejects(waitUntilHealthy(collecting(SILENT), options), /enough/);
+});
+
+Deno.test("judgeForSetup() tolerates a copy of DRBD once it has advanced, and still reports it", () => {
+  const judge = judgeForSetup();
+  const results = [900, 900, 800].map((outOfSyncKib) => {
+    const source = { connection: "SyncSource", peerDisk: "Inconsistent", outOfSyncKib };
+    const { findings, obstacles } = judge(
+      snapshot(withReplicas(source, { ...STALE, disk: "Inconsistent" })),
+    );
+    assert.equal(findings[0]!.name, "drbd-degraded");
+    return obstacles.length;
+  });
+  assert.deepEqual(results, [1, 1, 0]);
 });

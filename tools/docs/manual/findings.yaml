@@ -221,7 +221,8 @@ DRBD:
   drbd-no-replica:
     meaning: >-
       No running master is known to have all acknowledged writes, so none leads. This is also the
-      case when only one host has returned from a power cut of both.
+      case when only one host has returned from a power cut of both, or the only current disk was
+      replaced.
     remedy: >-
       Start the other host, and connect the replicas; the service then returns by itself. If the
       other replica is lost for good, `masterd promote-replica` shows what you would lose, and
@@ -235,11 +236,23 @@ DRBD:
       run `drbdadm adjust RESOURCE` on both hosts.
   drbd-unsafe:
     meaning: >-
-      The resource lacks a setting that setup demands, or is down. If that could lose data, the
-      master does not promote it.
+      The resource lacks a setting that setup demands, is down, has an invalid file beside it, or is
+      bypassed by a mount. If that could lose data, the master does not promote it.
     remedy: >-
       Make the change that the finding names, on each of those hosts. The master notices it within
       ten seconds.
+  drbd-differs:
+    meaning: >-
+      `drbdadm verify` has found blocks that differ. That bars no host, because a block that changes
+      while it is written can differ harmlessly.
+    remedy: >-
+      Check both disks, and let the host with the sound one lead. There, run
+      `drbdadm disconnect RESOURCE` and `drbdadm connect RESOURCE`.
+  drbd-unused:
+    meaning: >-
+      None of the listed disks rests on the resource, so DRBD does not replicate them.
+    remedy: >-
+      Stop the program, move the data to DRBD's device, and correct `/etc/fstab` on both hosts.
 
 Election:
   failback-suspended:

@@ -1,6 +1,7 @@
 import {
   type ClusterStatus,
   collectStatus,
+  judgeForSetup,
   waitUntilHealthy,
 } from "../../../diagnosis/cluster_status.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
@@ -43,11 +44,12 @@ export async function status(context: CommandContext): Promise<number> {
       return interruption.exitCode ?? EXIT_OK;
     }
     await using clock = context.waitsForUnits ? openUnitClock(cluster, configuration) : undefined;
+    const judge = context.waitsForUnits ? judgeForSetup() : undefined;
     using line = new ProgressLine(context.terminal);
     const onStatus = (status: ClusterStatus) => showWaiting(status, line);
     const status = waitMs === undefined
       ? await collectStatus(cluster, { signal })
-      : await waitUntilHealthy(cluster, { waitMs, now: clock?.now, onStatus, signal });
+      : await waitUntilHealthy(cluster, { waitMs, now: clock?.now, judge, onStatus, signal });
     line.show("");
     const code = exitCode(status, { waitMs, isForRoles: options.flag("roles") });
     print(status, context);

@@ -1,7 +1,7 @@
 import { drbdOf } from "../../../config/sections/leader_command.ts";
 import type { MasterStatus } from "../../../diagnosis/collect/master_status.ts";
 import { PROMOTE_PATH } from "../../../master/takeover_calls.ts";
-import { hasData } from "../../../supervisor/drbd/rule.ts";
+import { hasData, hasPeer } from "../../../supervisor/drbd/rule.ts";
 import { discardAdvice } from "../../../supervisor/drbd/status.ts";
 import type { CommandContext } from "../../command_context.ts";
 import {
@@ -44,8 +44,12 @@ async function promote(attempt: Attempt): Promise<Result> {
   if (snapshot.election.pause) {
     return refused("failovers are paused; run `masterd resume`, and repeat this command");
   }
-  const message = `${master.name} leads, although ${drbd.problem}.\n` +
-    `The other host cannot lead until you discard its changes. ${discardAdvice(drbd.resource)}.`;
+  const next = hasPeer(drbd)
+    ? ""
+    : `\nThe other host cannot lead until you discard its changes. ${
+      discardAdvice(drbd.resource)
+    }.`;
+  const message = `${master.name} leads, although ${drbd.problem}.${next}`;
   return await requestLeadership(master, { ...attempt, path: PROMOTE_PATH, message, obstacleOf });
 }
 

@@ -14,24 +14,38 @@ if [ "$(id -u)" = 0 ] || sudo -n -k true 2>/dev/null; then echo "HasRoot=yes"; f
 
 # The property Options has those of the kernel while the unit is mounted.
 has_noauto() { systemctl cat -- "$1" 2>/dev/null | grep -q '^Options=.*\bnoauto\b'; }
+as_root() { if [ "$(id -u)" = 0 ]; then "$@"; else sudo -n "$@"; fi; }
 path_of() { systemd-escape --unescape --path -- "${1%.mount}"; }
 
-# Prints the DRBD resource below a mount, unless that has a quorum, or fencing with a handler other than masterd's.
-unfenced_drbd() (
+# Whether a source leads to the backing device $2, or could: that has the same file system as the resource.
+can_bypass() {
+  [ "$(readlink -f -- "$1")" != "$(readlink -f -- "$2")" ] || return 0
+  case $1 in
+  /dev/disk/by-uuid/*) tag=UUID ;;
+  /dev/disk/by-label/*) tag=LABEL ;;
+  *) return 1 ;;
+  esac
+  [ "$(as_root blkid -p -u filesystem -o value -s "${tag}" -- "$2")" = "$(printf %b "${1##*/}")" ]
+}
+
+# A resource is unfenced unless it has a quorum, or fencing with a handler other than masterd's.
+drbd_facts() (
   PATH=${PATH}:/usr/sbin:/sbin
-  command -v drbdadm >/dev/null || exit 0
-  source=$(systemctl show --value -p What -- "$1")
-  devices=$(echo "${source}" && readlink -f -- "${source}" && lsblk -nslpo NAME -- "${source}" 2>/dev/null)
-  case ${devices} in */dev/drbd*) ;; *) exit 0 ;; esac
-  for name in $(drbdadm sh-resources 2>/dev/null); do
-    { drbdadm sh-dev "${name}" && drbdadm sh-minor "${name}" | sed 's,^,/dev/drbd,'; } 2>/dev/null | grep -qxF "${devices}" ||
+  command -v drbdadm >/dev/null && names=$(drbdadm sh-resources) || exit 0
+  source=$(systemctl cat -- "$1" | sed -n 's/^What=//p' | tail -n 1 | sed -E 's,^(UUID|LABEL)="?([^"]*)"?$,/dev/disk/by-\L\1\E/\2,')
+  [ -n "${source}" ] || exit 0
+  devices=$(printf '%s\n' "${source}" && readlink -f -- "${source}" && lsblk -nslpo NAME -- "${source}")
+  [ ! -b "${source}" ] || echo "HasDevice=yes"
+  for name in ${names}; do
+    if can_bypass "${source}" "$(drbdadm sh-ll-dev "${name}")"; then echo "BypassesDrbd=${name}"; fi
+    { drbdadm sh-dev "${name}" && drbdadm sh-minor "${name}" | sed 's,^,/dev/drbd,'; } | grep -qxF "${devices}" ||
       case ${source}/ in "/dev/drbd/by-res/${name}/"*) ;; *) continue ;; esac
-    settings=$(drbdadm --dry-run up "${name}" 2>/dev/null && drbdadm --dry-run fence-peer "${name}" 2>/dev/null)
-    case ${settings} in
+    echo "Drbd=${name}"
+    case $(drbdadm --dry-run up "${name}" && drbdadm --dry-run fence-peer "${name}") in
     *--quorum=majority* | *--quorum=all* | *--quorum=[2-9]*) ;;
-    */run/masterd-drbd/*) echo "${name}" ;;
+    */run/masterd-drbd/*) echo "UnfencedDrbd=${name}" ;;
     *--fencing=resource*"sh -c "*) ;;
-    *) echo "${name}" ;;
+    *) echo "UnfencedDrbd=${name}" ;;
     esac
   done
 )
@@ -89,7 +103,7 @@ for unit; do
     # The next boot applies an edit that systemd has not read yet.
     echo "FstabOptions=$(findmnt --fstab --nocanonicalize --noheadings --first-only -o OPTIONS --mountpoint "$(path_of "${unit}")")"
     pulled_in "${unit}" | sed 's/^/PulledIn=/'
-    if [ -e /etc/drbd.conf ]; then echo "UnfencedDrbd=$(unfenced_drbd "${unit}")"; fi
+    if [ -e /etc/drbd.conf ]; then drbd_facts "${unit}" 2>/dev/null; fi
     ;;
   esac
   grep -lsE '^[[:space:]]*Condition[A-Za-z]+[[:space:]]*=[[:space:]]*$' "/etc/systemd/system/${unit}.d"/*.conf \

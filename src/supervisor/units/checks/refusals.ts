@@ -143,8 +143,13 @@ function ofBindMounts(name: string, { host }: UnitFacts, { units }: UnitPlan): s
   }`;
 }
 
-/** Without fencing or a quorum, DRBD lets a stale replica be promoted. */
-function ofReplication({ UnfencedDrbd }: UnitProperties, { drbd }: UnitPlan): string | undefined {
+function ofReplication(unit: UnitProperties, { drbd }: UnitPlan): string | undefined {
+  const { BypassesDrbd, UnfencedDrbd } = unit;
+  if (BypassesDrbd) {
+    return `has a source that can resolve to the backing device of ${BypassesDrbd}, where writes are not replicated; ` +
+      `name the device that drbdadm sh-dev ${BypassesDrbd} prints, and run systemctl daemon-reload`;
+  }
+  // Without fencing or a quorum, DRBD lets a stale replica be promoted.
   if (!UnfencedDrbd || UnfencedDrbd === drbd) return undefined;
   const remedy = drbd ? "" : `add --drbd ${UnfencedDrbd} (masterd.jobmanager.drbd), or `;
   return `is on the DRBD resource ${UnfencedDrbd}, so a failover to a stale replica can lose data; ${remedy}give that resource fencing or a quorum of its own`;

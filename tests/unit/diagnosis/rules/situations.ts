@@ -811,6 +811,12 @@ export const SITUATIONS: readonly [
     /^No failover is possible: r0 is resynchronizing, 37 % done/,
   ],
   ["drbd-degraded", withReplicas({}, { survivesPeer: false }), /have not confirmed/],
+  ["drbd-differs", withReplicas({ outOfSyncKib: 4096 }, {}), /4096 KiB that differ/],
+  [
+    "drbd-unused",
+    withReplicas({ mounts: [{ unit: "srv.mount", disk: "/dev/sdb", isOnReplica: false }] }, {}),
+    /^No listed mount of a:8081 rests on r0/,
+  ],
   ["drbd-unsafe", withReplicas({ unsafe: ["is odd"] }, {}), /on a:8081, r0 is odd$/],
   ...([["fence-pending", undefined], ["fence-failed", "no reply"]] as const).map((
     [name, problem],

@@ -1,8 +1,13 @@
 /** The texts are the output of drbd-utils 9.22 with DRBD 8.4.11. */
 import assert from "node:assert/strict";
-import { parseState } from "../../../../src/supervisor/drbd/resource.ts";
+import {
+  HostResource,
+  parseGenerations,
+  parseState,
+} from "../../../../src/supervisor/drbd/resource.ts";
 import { judgeSetup } from "../../../../src/supervisor/drbd/setup.ts";
 import { load, problemsOf } from "../../../support/conf_dir.ts";
+import { TestDirectory } from "../../../support/test_directory.ts";
 
 const GOOD = String.raw`tools yes
 version 8.4.11 (api:1/proto:86-101)
@@ -17,15 +22,13 @@ running     }
 running             device			minor 3;
 running             meta-disk			internal;
 running                 fencing         	resource-and-stonith;
-generations 9F85E5F1C9D04A4F:0000000000000000:9F87E5F1C9D04A4F:0000000000000000:1:1:1:1:0:0:0
 boot enabled
 boot disabled`;
 
 Deno.test("judgeSetup() accepts the resource of the manual, also without its disk", () => {
-  const expected = { minor: "3", problems: [], isUnsafe: false, hasOwnChanges: false };
+  const expected = { minor: "3", problems: [], isUnsafe: false };
   assert.deepEqual(judgeSetup("r0", GOOD), expected);
   assert.deepEqual(judgeSetup("r0", GOOD.replace(/^running +(meta|fenc).*/gm, "")), expected);
-  assert.ok(judgeSetup("r0", GOOD.replace(":0000000000000000", ":1562187C4007ACA9")).hasOwnChanges);
 });
 
 Deno.test("judgeSetup() prints the lines that are missing, and tells what could lose data", () => {
@@ -46,6 +49,9 @@ Deno.test("judgeSetup() prints the lines that are missing, and tells what could 
     [/.*/s, "", /install drbd-utils/, true],
     [/\n.*/s, "", /modprobe drbd/, false],
     [/^running.*/gm, "", /drbdadm up r0/, false],
+    ["=C", "=A --rr-conflict=violently", /: net \{ protocol C; rr-conflict disconnect; \}$/, true],
+    [/^(file|handler).*/gm, "invalid r1.res:1: Parse error", /rejects a file \(r1.res:1/, false],
+    ["boot disabled", "group disabled", /enable --now drbd-configured.target/, false],
     ["boot enabled", "", /enable --now '?drbd@r0.target/, false],
   ];
   for (const [old, text, expected, isUnsafe] of cases) {
@@ -59,15 +65,54 @@ Deno.test("judgeSetup() prints the lines that are missing, and tells what could 
 Deno.test("parseState() reads one device of /proc/drbd", () => {
   const text = `version: 8.4.11 (api:1/proto:86-101)
  0: cs:StandAlone ro:Primary/Unknown ds:UpToDate/DUnknown   s-----
-    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:0
+    ns:0 nr:0 dw:0 dr:0 al:8 bm:0 lo:0 pe:0 ua:0 ap:0 ep:1 wo:f oos:4096
  1: cs:Unconfigured
 
 10: cs:SyncSource ro:Primary/Secondary ds:UpToDate/Inconsistent C r----s
 	[======>.............] sync'ed: 37.5% (22816/30720)K`;
   const summary = (minor: string): string => Object.entries(parseState(text, minor)).join(" ");
-  assert.match(summary("0"), /Primary .*Unknown .*StandAlone .*DUnknown isSuspended,true$/);
+  assert.match(
+    summary("0"),
+    /Primary .*Unknown .*StandAlone .*DUnknown isSuspended,true outOfSyncKib,4096$/,
+  );
   assert.match(summary("10"), /SyncSource .*Inconsistent syncedPercent,37.5$/);
   for (const minor of ["1", "2"]) assert.match(summary(minor), /Unconfigured disk,Diskless/);
+});
+
+Deno.test("parseGenerations() ignores the flag of a primary", () => {
+  const parse = (text: string) => parseGenerations(`${text}:9F87E5F1C9D04A4F:0000000000000000:1:1`);
+  const current = "9F85E5F1C9D04A4E";
+  assert.deepEqual(parse("9F85E5F1C9D04A4F:0000000000000001"), { current });
+  assert.deepEqual(parse(`${current}:1562187C4007ACA9`), { current, left: "1562187C4007ACA8" });
+  assert.throws(() => parseGenerations(""), /no generation/);
+});
+
+Deno.test("a resource is brought up only after a failed start, and once its disk exists", async () => {
+  await using directory = await TestDirectory.create({});
+  const down = GOOD.replace(/^running.*/gm, "");
+  const failed = "\nservice ActiveState=failed\nservice ExecMainStatus=1";
+  const disk = "\nbacking yes";
+  const cases: [string, string[]][] = [
+    [down + failed + disk, Array(3).fill("start drbd@r0.target")],
+    [down + failed, []],
+    [`${down}\nservice ActiveState=active${disk}`, []],
+    [down + failed.replace("=1", "=0") + disk, []],
+    [down.replace("enabled", "disabled") + failed + disk, []],
+    [GOOD + failed + disk, Array(4).fill("reset-failed drbd@r0.service")],
+  ];
+  for (const [text, expected] of cases) {
+    const calls: string[] = [];
+    const resource = new HostResource("r0", {
+      runDirectory: directory.path(),
+      readStates: () => "",
+      run([program, ...args]) {
+        if (program === "systemctl") calls.push(args.join(" "));
+        return Promise.resolve(text);
+      },
+    });
+    for (let round = 0; round < 4; round++) await resource.inspect(new AbortController().signal);
+    assert.deepEqual(calls, expected);
+  }
 });
 
 Deno.test("masterd.jobmanager.drbd needs one name, units and a watchdog", async () => {

@@ -68,6 +68,7 @@ Deno.test("unitRefusals() names what is unsafe, and what to do", () => {
     [MOUNT, { Automount: "loaded" }, /automount/],
     [MOUNT, { UnfencedDrbd: "r0" }, /add --drbd r0/],
     [MOUNT, { UnfencedDrbd: "r1" }, /data; give that resource fencing/, { drbd: "r0" }],
+    [MOUNT, { BypassesDrbd: "r0" }, /resolve to the backing device of r0/, { drbd: "r0" }],
     [MOUNT, { LazyUnmount: "yes" }, /LazyUnmount/],
     [MOUNT, {}, /jobmanager.files/, { savedPaths: ["/srv/db/a"] }],
     [MOUNT, { What: "/dev/sdb" }, /softdog/, { lacksWatchdogChoice: true }],
