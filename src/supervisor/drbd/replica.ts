@@ -46,6 +46,8 @@ interface Term {
   isPromoted?: boolean;
   /** The last write of this term, if ZooKeeper has acknowledged it. */
   written?: ReplicaRecord;
+  /** Of the record that this term has found. A forced promotion abandons it. */
+  formerGeneration?: string;
 }
 
 type Wanted = Pick<ReplicaRecord, "only" | "isForced">;
@@ -326,9 +328,11 @@ export class Replica {
         const wanted = decide();
         if (wanted === undefined) return;
         const serial = Math.max(old?.serial ?? 0, this.#newest?.serial ?? 0) + 1;
+        term.formerGeneration ??= this.#newest?.generation;
         const record = { ...this.#compose(term, wanted), serial };
         term.written = undefined;
         if (!await store.write(term.leadership, { record, version }, signal)) continue;
+        if (term.isPromoted) term.formerGeneration = undefined;
         this.see(term.written = record);
         return logger.info("current replicas recorded", { replicas: record.only ?? "both" });
       }
@@ -336,19 +340,22 @@ export class Replica {
   }
 
   /** The next record, but with the serial of the present one. */
-  #compose({ isPromoted }: Term, wanted: Wanted): ReplicaRecord {
+  #compose({ isPromoted, formerGeneration }: Term, wanted: Wanted): ReplicaRecord {
     const old = this.#record;
     const kept = old?.only === wanted.only ? old : undefined;
     const own = wanted.only ? this.#generations : undefined;
     const mounts = this.#mounts.toRecord(this.#newest?.mounts);
+    // Until the promotion, the former primary can return as a source without any loss.
+    const mayHaveWrites = isPromoted || kept?.generation !== undefined;
+    const { stale = [], generation } = this.#newest ?? {};
+    const earlier = mayHaveWrites ? [...stale, formerGeneration, generation] : stale;
     return {
       serial: old?.serial ?? 0,
       since: kept?.since ?? new Date().toISOString(),
       ...kept?.isForced && { isForced: true },
       ...wanted,
-      // Until the promotion, the former primary can return as a source without any loss.
-      ...own && (isPromoted || kept?.generation) && { generation: own.current },
-      ...own && { stale: this.#rules.staleGenerations(this.#newest, own) },
+      ...own && mayHaveWrites && { generation: own.current },
+      ...own && { stale: this.#rules.staleGenerations(earlier, own) },
       ...mounts.length > 0 && { mounts },
     };
   }

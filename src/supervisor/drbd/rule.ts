@@ -115,8 +115,11 @@ export function currentReplicas(
 }
 
 /** For a record of one replica, by a leader whose own generation is, or last was, current. */
-export function staleGenerations(old: ReplicaRecord | undefined, own: Generations): string[] {
-  return [...new Set([...old?.stale ?? [], old?.generation, own.left])]
+export function staleGenerations(
+  earlier: readonly (string | undefined)[],
+  own: Generations,
+): string[] {
+  return [...new Set([...earlier, own.left])]
     .filter((one) => one !== undefined).filter((one) => one !== own.current).slice(-MAX_STALE);
 }
 

@@ -51,7 +51,7 @@ export class Model {
   losesReplies = true;
   /** Those that no operator has given up. */
   acknowledged = new Set<number>();
-  /** An operator has replaced a disk that had writes which the other lacks, or that a record names alone. */
+  /** An operator has replaced the disk that the last record names alone. */
   hasReplacedOnlyDisk = false;
   #wasForced = false;
   #calls: Call[] = [];
@@ -359,7 +359,7 @@ export class Model {
     const { device } = host;
     if (device.role === "Primary" || !device.peer.isComplete) return;
     if (this.hosts.some(({ daemon }) => daemon?.busy.has("promote"))) return;
-    const isOnly = this.node.record?.only === host.name;
+    const isOnly = this.#backups.at(-1)!.record?.only === host.name;
     if (!isOnly && !this.acknowledged.isSubsetOf(device.peer.data)) return;
     this.hasReplacedOnlyDisk ||= isOnly;
     device.replaceDisk();
