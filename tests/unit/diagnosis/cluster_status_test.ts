@@ -70,7 +70,7 @@ Deno.test("judgeForSetup() tolerates a copy of DRBD once it has advanced, and st
   const results = [900, 900, 800].map((outOfSyncKib) => {
     const source = { connection: "SyncSource", peerDisk: "Inconsistent", outOfSyncKib };
     const { findings, obstacles } = judge(
-      snapshot(withReplicas(source, { ...STALE, disk: "Inconsistent" })),
+      cluster(withReplicas(source, { ...STALE, disk: "Inconsistent" })),
     );
     assert.equal(findings[0]!.name, "drbd-degraded");
     return obstacles.length;
