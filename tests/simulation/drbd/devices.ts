@@ -46,12 +46,14 @@ export class Device {
     if (this.role !== "Primary" || this.isSuspended) return undefined;
     if (this.isConnected && !this.isLinked) return undefined;
     if (this.disk === "UpToDate") return this.data;
-    return this.isLinked && this.peer.disk === "UpToDate" ? this.peer.data : undefined;
+    const hasPeer = this.isLinked && this.peerDisk === "UpToDate";
+    return hasPeer && this.peer.disk === "UpToDate" ? this.peer.data : undefined;
   }
 
   /** Returns the write, if it is acknowledged. */
   write(): number | undefined {
     if (this.content === undefined) return undefined;
+    this.#exposed = this.content;
     names++;
     for (const { disk, data } of this.isLinked ? [this, this.peer] : [this]) {
       if (disk === "UpToDate") data.add(names);
