@@ -82,7 +82,10 @@ const DEGRADED: Rule = rule({
     if (snapshot.hasStoppedMasterInMaintenance && !replicas.some(usesPeerDisk)) return undefined;
     // Before the first promotion there is no record, and a stopped program writes nothing.
     const isWritten = replicas.some(({ role }) => role === "Primary");
-    const isDegraded = replicas.some((one) => !isInSync(one) || isWritten && !one.survivesPeer);
+    // An unsafe setting prevents the proof, and has its own finding.
+    const isDegraded = replicas.some((one) =>
+      !isInSync(one) || isWritten && !one.survivesPeer && !one.unsafe
+    );
     return isDegraded ? replicas : undefined;
   },
   sentence: (replicas) => {

@@ -817,7 +817,11 @@ export const SITUATIONS: readonly [
     withReplicas({ mounts: [{ unit: "srv.mount", disk: "/dev/sdb", isOnReplica: false }] }, {}),
     /^No listed mount of a:8081 rests on r0/,
   ],
-  ["drbd-unsafe", withReplicas({ unsafe: ["is odd"] }, {}), /on a:8081, r0 is odd$/],
+  [
+    "drbd-unsafe",
+    withReplicas({ unsafe: ["is odd"], survivesPeer: false }, {}),
+    /on a:8081, r0 is odd$/,
+  ],
   ...([["fence-pending", undefined], ["fence-failed", "no reply"]] as const).map((
     [name, problem],
   ): typeof SITUATIONS[number] => [name, {
