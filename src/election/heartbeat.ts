@@ -190,6 +190,8 @@ export class Heartbeat implements AsyncDisposable {
     while (!signal.aborted && !isFinal(this.#zk.state)) {
       try {
         await this.#zk.connected({ signal });
+        // The session may have ended since, and the pause would not notice that after the reset.
+        if (isFinal(this.#zk.state)) break;
         this.#changes.reset();
         await this.#beat(signal);
         await this.#pause(signal);

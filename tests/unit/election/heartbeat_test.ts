@@ -281,3 +281,17 @@ Deno.test("Heartbeat reports the latency of each acknowledged write, and each fa
   assert.deepEqual(received.slice(0, 3), ["answered", "failed", "answered"]);
   assert.ok(latencies[0]! >= 29 && latencies.every((latencyMs) => latencyMs >= 0), `${latencies}`);
 });
+
+Deno.test("Heartbeat ends immediately if its session is closed just before a beat", async () => {
+  await using started = await confirmed();
+  const { fake } = started;
+  const closed = Promise.withResolvers<void>();
+  const connected = fake.connected.bind(fake);
+  fake.connected = async (options) => {
+    await connected(options);
+    fake.changeState({ kind: "closed" });
+    setTimeout(closed.resolve);
+  };
+  await closed.promise;
+  assert.equal(fake.listeners.size, 0);
+});
