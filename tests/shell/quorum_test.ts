@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "#zookeeper";
+import { sourceScript } from "../support/hosts/installation.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { freePort, freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
@@ -174,7 +175,7 @@ async function configured(
 ): Promise<Installation> {
   const installation = await Installation.create(name);
   const binary = installation.path("masterd");
-  await writeFile(binary, `#!/usr/bin/env bash\nexec '${repository}/tools/masterd.sh' "$@"\n`);
+  await writeFile(binary, sourceScript());
   await chmod(binary, 0o755);
   for (const file of ["flink-conf.yaml", "masters", "workers"]) {
     await cp(join(repository, "conf", file), installation.path("conf", file));
