@@ -14,11 +14,11 @@ times=
 passed=0
 failed=0
 stage_process=
-side_process=
+declare -A side_processes=() side_starts=()
 brief_failures=
 stage_log="$(mktemp)"
 failure_log="$(mktemp)"
-trap 'rm -f "${stage_log}" "${stage_log}.side" "${failure_log}"' EXIT
+trap 'rm -f "${stage_log}" "${stage_log}".side.* "${failure_log}"' EXIT
 trap 'interrupt 130' INT
 trap 'interrupt 143' TERM
 
@@ -56,25 +56,28 @@ stage() { # NAME COMMAND...
 
 # Runs the stages of a function beside those that follow, until finish_side_stages. This is for stages that use one core.
 start_side_stages() { # FUNCTION
+  [[ -z "${side_processes[$1]:-}" ]] || return 0
   (
     # They need their own counts, logs and traps.
     # shellcheck source=/dev/null
     source "${BASH_SOURCE[0]}"
     "$1"
     summary
-  ) >"${stage_log}.side" 2>&1 &
-  side_process=$! side_started="${EPOCHREALTIME/[.,]/}"
+  ) >"${stage_log}.side.$1" 2>&1 &
+  side_processes[$1]=$! side_starts[$1]="${EPOCHREALTIME/[.,]/}"
 }
 
-# If the side stages show their own times, these replace the time of NAME.
-finish_side_stages() { # NAME
-  local status=0 side_us earlier="${times}" own
-  wait "${side_process}" || status=$?
+# Does nothing unless they were started. If the side stages show their own times, these replace the time of NAME.
+finish_side_stages() { # FUNCTION [NAME]
+  local status=0 side_us earlier="${times}" own log="${stage_log}.side.$1"
+  [[ -n "${side_processes[$1]:-}" ]] || return 0
+  wait "${side_processes[$1]}" || status=$?
+  unset "side_processes[$1]"
   # stage() adds this to its time.
-  side_process='' side_us=$(($(date -r "${stage_log}.side" +%s%6N) - side_started))
+  side_us=$(($(date -r "${log}" +%s%6N) - ${side_starts[$1]}))
   # shellcheck disable=SC2016
-  stage "$1" sh -c 'cat "$0"; exit "$1"' "${stage_log}.side" "${status}"
-  if own="$(grep -E '^\w+ +(ok|FAILED) +[0-9]+ s$' "${stage_log}.side")"; then times="${earlier}${own}"$'\n'; fi
+  stage "${2:-$1}" sh -c 'cat "$0"; exit "$1"' "${log}" "${status}"
+  if own="$(grep -E '^\w+ +(ok|FAILED) +[0-9]+ s$' "${log}")"; then times="${earlier}${own}"$'\n'; fi
 }
 
 # Prints the output of the stage, and stops the stage if there is no progress.
@@ -167,7 +170,7 @@ interrupt() { # EXIT_CODE
 }
 
 stop_side_stages() {
-  [[ -z "${side_process}" ]] || kill "${side_process}" 2>/dev/null || true
+  ((${#side_processes[@]} == 0)) || kill "${side_processes[@]}" 2>/dev/null || true
 }
 
 stop_stage() {

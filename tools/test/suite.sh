@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Runs the checks and tests of the product: all of them, or one of these parts.
 #   --first-tier    unit tests, a simulation, and the main job on the embedded server; needs neither root nor packages
-#   --second-tier   the remainder, which consists of the next three lines
+#   --second-tier   the remainder, which consists of the next four lines
 #   --format, --lint, --types, --shellcheck
-#   --integration   daemons, faults and simulations
+#   --simulation    the other simulations
+#   --integration   daemons and faults
 #   --operations    the command line, the web page, scripts, deployments and recipes; MASTERD_TEST_BINARY saves a build
 #   --fast          format, lint, types, and the tests of ZooKeeper and the election that need no other tools
 #   --unit          the unit tests; --newest adds the types, for the newest Deno
@@ -183,15 +184,22 @@ operation_stages() {
   deno_tests "cluster, Flink, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
 }
 
+simulation_stage() {
+  local files
+  mapfile -t files < <(find tests/simulation -name '*_test.ts' | grep -vxF "${simulations[@]/#/-e}" | sort -r)
+  DENO_JOBS="$(nproc)" deno_tests "simulations" "${files[@]}"
+}
+
 daemon_stages() {
-  local files tested=("${first_tier_only[@]}")
+  local files others tested=("${first_tier_only[@]}")
   # A full run repeats them on Apache ZooKeeper.
   [[ "${MASTERD_TEST_FULL:-}" != 1 ]] || tested=("${simulations[@]}")
-  mapfile -t files < <(find tests/{faults,simulation,differential,integration} -name '*_test.ts' \
-    -not -path 'tests/integration/cli/*' | grep -vxF "${tested[@]/#/-e}" | sort)
+  # Deno starts files before directories. These are the longest, and would leave the cores idle at the end.
+  mapfile -t files < <(find tests/{faults,integration/daemon} -name '*_test.ts' | grep -vxF "${tested[@]/#/-e}" | sort)
+  mapfile -t others < <(find tests/integration/* -prune '(' -type d -o -name '*_test.ts' ')' -not -name cli -not -name daemon)
   deno_tests "deadlines, alone" tests/integration/process/deadline_bounds.ts
   # In parallel, because most tests mostly wait for sessions to expire.
-  deno_tests "integration and fault tests" "${files[@]}"
+  deno_tests "integration and fault tests" "${files[@]}" tests/differential "${others[@]}"
   if [[ "${MASTERD_TEST_FULL:-}" == 1 ]]; then
     embedded_stage
   else
@@ -214,8 +222,9 @@ second_tier_stages() {
   local has_tools=1
   start_side_stages source_stages
   tools_stage || has_tools=0
-  finish_side_stages "format, lint and types"
+  finish_side_stages source_stages "format, lint and types"
   stage "shell scripts" "${tools}/test/suite.sh" --shellcheck
+  simulation_stage
   ((has_tools)) || return 0
   quick_start_stage --quick-starts
   daemon_stages
@@ -254,6 +263,7 @@ main() {
     --bundles) bundles ;;
     --first-tier) is_quiet=1 && deno_stage && first_tier_stages && summary ;;
     --second-tier) deno_stage && second_tier_stages && summary ;;
+    --simulation) deno_stage && simulation_stage && summary ;;
     --integration) deno_stage && with_servers daemon_stages && summary ;;
     --operations) deno_stage && with_servers operation_stages && summary ;;
     --campaigns) deno_stage && with_servers campaign_stages && summary ;;
@@ -265,7 +275,7 @@ main() {
         embedded_stage --ignore="${disk_faults}" "${quorum_tests}" && summary
       ;;
     "") deno_stage && first_tier_stages && second_tier_stages && summary ;;
-    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--integration|--operations|--fast|--unit|--coverage|--newest|--campaigns]" >&2 && exit 64 ;;
+    *) echo "Usage: tools/test/suite.sh [--first-tier|--second-tier|--simulation|--integration|--operations|--fast|--unit|--coverage|--newest|--campaigns]" >&2 && exit 64 ;;
   esac
 }
 

@@ -6,7 +6,9 @@ import { dirname, join } from "node:path";
 const ROOT = join(import.meta.dirname!, "../../..");
 const RELEASE_CHECK = "tools/test/release_check.sh";
 const STAND_INS = [
-  ...["builds", "fault_suite", "suite", "unprivileged"].map((name) => `tools/test/${name}.sh`),
+  ...["builds", "fault_suite", "idle", "suite", "unprivileged"].map((name) =>
+    `tools/test/${name}.sh`
+  ),
   ...["packages/run", "packages/cluster", "packages/disks", "vm/run"].map((name) =>
     `tests/${name}.sh`
   ),
@@ -84,6 +86,16 @@ Deno.test(".ci/run finishes its waiting clusters before the integration tests, a
   const { outcome, text } = await project.run(".ci/run units frozen integration operations");
   assert.equal(outcome, "0 build --operations unit_cases unit_cases13 --integration");
   assert.match(text, /\noperations .*\nunits +ok .*\nfrozen +ok .*\nintegration .*\ntotal /);
+});
+
+Deno.test(".ci/run counts each of the stages that run beside each other", async () => {
+  await using project = await Project.create();
+  const { outcome, text } = await project.run(
+    "AT=400 DO=false .ci/run simulation units disks operations",
+  );
+  assert.match(outcome, /^1 /);
+  assert.match(text, /\ndisks +ok .*\nsimulation +FAILED .*\noperations +ok .*\nunits +ok /);
+  assert.match(text, /\n4 passed, 1 failed\n$/);
 });
 
 Deno.test("release_check.sh skips only the parts that have passed for the same files and system", async () => {
