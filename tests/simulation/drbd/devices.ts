@@ -27,7 +27,7 @@ export class Device {
   generations: Generations = { current: "first" };
   handlers: Handler[] = [];
   #connections = 0;
-  #exposed = new Set<number>();
+  #exposed = { data: new Set<number>(), generation: "" };
   /** What the metadata says after a detach. */
   #stored = { disk: "UpToDate", isPeerOutdated: false };
 
@@ -53,7 +53,7 @@ export class Device {
   /** Returns the write, if it is acknowledged. */
   write(): number | undefined {
     if (this.content === undefined) return undefined;
-    this.#exposed = this.content;
+    this.#expose(this.disk === "UpToDate" ? this : this.peer);
     names++;
     for (const { disk, data } of this.isLinked ? [this, this.peer] : [this]) {
       if (disk === "UpToDate") data.add(names);
@@ -145,7 +145,7 @@ export class Device {
   detach(): void {
     if (this.disk === "Diskless") return;
     if (this.disk === "UpToDate") {
-      for (const one of this.isLinked ? [this, this.peer] : [this]) one.#exposed = this.data;
+      for (const one of this.isLinked ? [this, this.peer] : [this]) one.#expose(this);
     }
     this.#stored = { disk: this.disk, isPeerOutdated: this.peerDisk === "Outdated" };
     this.disk = "Diskless";
@@ -179,7 +179,10 @@ export class Device {
       role === "Primary"
     );
     // A primary without data accepts only the generation that it has exposed.
-    if (primary && this.peerDisk !== "UpToDate" && !primary.#exposed.isSubsetOf(this.data)) return;
+    if (primary && this.peerDisk !== "UpToDate") {
+      const { data, generation } = primary.#exposed;
+      if (!data.isSubsetOf(this.data) || generation !== this.generations.current) return;
+    }
     const { disk, isPeerOutdated } = this.#stored;
     this.disk = disk === "UpToDate" && !isPeerOutdated ? "Consistent" : disk;
     if (!this.isConnected) this.peerDisk = isPeerOutdated ? "Outdated" : "DUnknown";
@@ -220,6 +223,10 @@ export class Device {
     return [this, this.peer].every((one) =>
       !["Diskless", "Inconsistent"].includes(one.disk) && !one.data.isSubsetOf(one.peer.data)
     );
+  }
+
+  #expose({ data, generations }: Device): void {
+    this.#exposed = { data, generation: generations.current };
   }
 
   #leavePeer(): void {

@@ -11,7 +11,7 @@ import type { MountPlace } from "../../../src/supervisor/drbd/mounts.ts";
 import type { RecordStore, StoredRecord } from "../../../src/supervisor/drbd/record.ts";
 import { Replica, type ReplicaOptions } from "../../../src/supervisor/drbd/replica.ts";
 import type { Resource } from "../../../src/supervisor/drbd/resource.ts";
-import type { ReplicaRecord } from "../../../src/supervisor/drbd/rule.ts";
+import { isInSync, type ReplicaRecord } from "../../../src/supervisor/drbd/rule.ts";
 import { seeded } from "../../support/random_source.ts";
 import { Device } from "./devices.ts";
 
@@ -23,7 +23,7 @@ export interface Host {
   /** On its disk. */
   newest?: ReplicaRecord;
   mounts?: MountPlace[];
-  daemon?: { replica: Replica; busy: Set<string>; identified?: string };
+  daemon?: { replica: Replica; busy: Set<string>; identified?: string; generation?: string };
 }
 
 interface Term {
@@ -53,6 +53,8 @@ export class Model {
   acknowledged = new Set<number>();
   /** An operator has replaced the disk that the last record names alone. */
   hasReplacedOnlyDisk = false;
+  /** A leader has lost its disk just after a resynchronization, before it has read its generation. */
+  #hasMissedGeneration = false;
   #wasForced = false;
   #calls: Call[] = [];
   readonly #backups: StoredRecord[] = [{}];
@@ -103,7 +105,7 @@ export class Model {
   readonly faults = {
     cutLink: ({ device }: Host) => device.cutLink(),
     disconnect: ({ device }: Host) => device.disconnect(),
-    failDisk: ({ device }: Host) => device.detach(),
+    failDisk: (host: Host) => this.#failDisk(host),
     replaceDisk: (host: Host) => this.#replaceDisk(host),
     powerCut: (host: Host) => this.#powerCut(host),
     crash: (host: Host) => this.#crash(host),
@@ -145,7 +147,9 @@ export class Model {
         ...Array(14).fill(["complete", complete]),
         ...Array(3).fill(["write", write]),
       ];
-      for (let left = this.#pick([3, 25, 110, 270]); left > 0; left--) await take(this.#pick(steps));
+      for (let left = this.#pick([3, 25, 110, 270]); left > 0; left--) {
+        await take(this.#pick(steps));
+      }
       await take(this.#pick(faults));
     }
   }
@@ -212,7 +216,11 @@ export class Model {
       name: "r0",
       state: () => device.state,
       inspect: () => Promise.resolve({ problems: [], isUnsafe: false }),
-      generations: () => call(() => device.generations),
+      generations: () =>
+        call(() => {
+          host.daemon!.generation = device.generations.current;
+          return device.generations;
+        }),
       async promote({ isForced }) {
         let result = await call(() => device.promote(isForced));
         if (result === "ask") {
@@ -354,13 +362,20 @@ export class Model {
     this.#crash(host);
   }
 
+  #failDisk({ device, daemon }: Host): void {
+    this.#hasMissedGeneration ||= device.role === "Primary" && isInSync(device.state) &&
+      daemon?.generation !== device.generations.current;
+    device.detach();
+  }
+
   /** Assumes that a record excludes the other replica if that is behind, and that no promotion lasts as long as this. */
   #replaceDisk(host: Host): void {
     const { device } = host;
     if (device.role === "Primary" || !device.peer.isComplete) return;
     if (this.hosts.some(({ daemon }) => daemon?.busy.has("promote"))) return;
     const isOnly = this.#backups.at(-1)!.record?.only === host.name;
-    if (!isOnly && !this.acknowledged.isSubsetOf(device.peer.data)) return;
+    const isRecorded = isOnly && !this.#hasMissedGeneration;
+    if (!isRecorded && !this.acknowledged.isSubsetOf(device.peer.data)) return;
     this.hasReplacedOnlyDisk ||= isOnly;
     device.replaceDisk();
   }
