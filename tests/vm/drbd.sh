@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # A part of run.sh: follows docs/drbd.md on two guests with the real DRBD. A client outside writes to PostgreSQL during
 # faults. No acknowledged write may be lost, and no two hosts may be primary at once.
-# CASES selects functions `case_NAME` of drbd_cases.sh by NAME. `forced_promotion` follows the advice of the findings
+# CASES selects functions `case_NAME` of drbd*_cases.sh by NAME. `forced_promotion` follows the advice of the findings
 # drbd-no-replica and drbd-split-brain. On a busy machine, SLOWDOWN=2 doubles the times of masterd.
 set -euo pipefail
 # shellcheck source=tests/vm/pair.sh
@@ -14,28 +14,27 @@ source tests/vm/drbd_hosts.sh
 source tests/vm/drbd_checks.sh
 # shellcheck source=tests/vm/drbd_cases.sh
 source tests/vm/drbd_cases.sh
-# Most cases wait for the end of a session, so it is shorter than that of pair.sh.
-readonly SERVER_TICK_S=$((3 * ${SLOWDOWN:=1}))
-readonly OUTSIDE="--zookeeper ${HERE}:2181,${HERE}:2182,${HERE}:2183 -z test --failover-time $((60 * SLOWDOWN))s \
-  -D masterd.zookeeper.tick-time=${SERVER_TICK_S}s"
+# shellcheck source=tests/vm/drbd_operator_cases.sh
+source tests/vm/drbd_operator_cases.sh
+: "${SLOWDOWN:=1}"
 
 # The first block of commands with the text, adapted to the guests and their slowness.
 page() { # TEXT
   TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
-    sed -e '/^apt-get/d; s|/dev/sdx|/dev/ubdb|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
-      -e "s/--witness host3 --secure/${OUTSIDE}/; s/after-stop-timeout=10s/after-stop-timeout=$((10 * SLOWDOWN))s/" \
+    sed -e '/^apt-get/d; s|/dev/sdx|/dev/group/replica|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
       -e "s|\(postgresql[/@]\)15|\1${POSTGRESQL}|g" \
       -e 's/protocol C;/& ping-timeout 100; socket-check-timeout 5;/' \
-      -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/'
+      -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/' |
+    perl -pe "s/after-stop-timeout=\K\d+/\$& * ${SLOWDOWN}/e"
+}
+
+create_replica() { # N
+  prepare_guest "$1"
+  on "$1" "set -e; $(page apt-get && page create-md && page fstab)"
 }
 
 create_resource() {
-  local n preparations=()
-  for n in 1 2; do
-    { prepare_guest "${n}" && on "${n}" "set -e; $(page apt-get && page create-md && page fstab)"; } &
-    preparations+=($!)
-  done
-  for n in "${preparations[@]}"; do wait "${n}"; done
+  on_each create_replica 1 2
   on 1 "set -e; $(page mkfs)"
 }
 
@@ -69,21 +68,15 @@ run_case() { # NAME
     "except $(wc -l <"${work}/given-up") that were given up, after ${SECONDS} s"
 }
 
-# An immutable file cannot be removed. Keeps the exit status.
-repair_disks() { # STATUS
-  chattr -i "${work}"/disk? || true
-  return "$1"
-}
-
 main() {
   local name
-  : "${CASES:=$(grep -Po '^case_\K\w+' tests/vm/drbd_cases.sh)}"
+  : "${CASES:=$(grep -Pho '^case_\K\w+' tests/vm/drbd_{operator_,}cases.sh)}"
   for name in ${CASES}; do
     declare -F "case_${name}" >/dev/null || { echo "There is no case ${name}" >&2 && exit 64; }
   done
-  trap 'repair_disks $? && true; remove_guests' EXIT
+  trap 'release_hardware $? && true; remove_guests' EXIT
   prepare_hardware
-  start_servers 1 2 3
+  start_witness
   start_guest 1
   start_guest 2
   create_resource

@@ -14,11 +14,11 @@ case_crash() {
 }
 
 case_witness() {
-  stop_servers 3
+  kill_server 3
   expect_service
   await masterd switchover --to "host${standby}:8081" &>>"${work}/switchover.log"
   expect_takeover
-  start_servers 3
+  start_server 3
 }
 
 reboot_guests() { # N...
@@ -43,6 +43,18 @@ case_reboot_of_standby() {
 }
 
 case_reboot_of_both() { reboot_guests 1 2; }
+
+# "Maintenance of a host" in docs/operations.md. At a boot, the logical volume can appear after DRBD has tried it.
+case_maintenance() {
+  local n
+  for n in "${standby}" "${leader}"; do
+    on $((3 - n)) "cd /opt/masterd; ./masterd maintenance on host${n} --reason 'new kernel'"
+    reboot_guests "${n}"
+    expect_service
+    await_boot "${n}"
+    on $((3 - n)) "cd /opt/masterd; ./masterd maintenance off host${n} && ./masterd start-cluster --wait"
+  done
+}
 
 case_power_of_leader() {
   lose_guest "${leader}"
@@ -181,12 +193,13 @@ END
 
 case_zookeeper_and_link() {
   local count
-  stop_servers 1 2 3
+  on_each kill_server 1 2 3
   cut_link
   await reports drbd-blocked critical
   count="$(write_count)"
   not wait_for 10 has_written $((count + 1))
-  start_servers 1 2 3
+  on_each start_server "${standby}" 3
+  was_reset "${leader}" || start_server "${leader}" || await was_reset "${leader}"
   await is_served_or_reset $((count + 10))
   if was_reset "${leader}"; then start_guest "${leader}"; fi
   expect_service
@@ -196,21 +209,24 @@ is_served_or_reset() { has_written "$1" || was_reset "${leader}"; }
 
 # The backup calls both replicas current, and the standby has been UpToDate all the time.
 case_restored_zookeeper() {
-  local id
-  cp -r "${work}/server1/version-2" "${work}/backup"
+  on 3 "cd /opt/masterd/state/zookeeper-3 && cp -a version-2 /tmp && tar -C /tmp -c --remove-files version-2" >"${work}/backup.tar"
   cut_link
   expect_degraded
+  restore_server "${leader}"
   lose_guest "${leader}"
   on "${standby}" systemctl stop "'masterd-*-jobmanager-*'"
-  stop_servers 1 2 3
-  for id in 1 2 3; do rm -r "${work}/server${id}/version-2" && cp -r "${work}/backup" "${work}/server${id}/version-2"; done
-  rm -r "${work}/backup"
-  start_servers 1 2 3
+  on_each restore_server "${standby}" 3
+  on_each start_server "${standby}" 3
   start_master "${standby}"
   expect_no_takeover
 }
 
-start_master() { on "$1" 'cd /etc/systemd/system && systemctl start masterd-*-jobmanager-*.service'; }
+restore_server() { # N
+  kill_server "$1"
+  on "$1" "cd /opt/masterd/state/zookeeper-$1 && rm -r version-2 && tar -x && sync -f ." <"${work}/backup.tar"
+}
+
+start_master() { start_daemon "$1" jobmanager; }
 
 case_forced_promotion() {
   acknowledged >"${work}/replicated"

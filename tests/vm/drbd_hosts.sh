@@ -1,6 +1,6 @@
 # shellcheck shell=bash
-# The hardware of drbd.sh: two guests with a watchdog, a disk each and a replication link, and three ZooKeeper servers.
-# The servers run outside the guests, where they are faster. Sourced after uml.sh.
+# The hardware of drbd.sh: two guests with a watchdog, a disk each and a replication link, and a witness.
+# Sourced after uml.sh.
 # shellcheck disable=SC2154
 
 prepare_hardware() {
@@ -9,11 +9,39 @@ prepare_hardware() {
   for n in 1 2; do
     ip tuntap add "replica${n}" mode tap
     ip link set "replica${n}" master replication up
-    truncate -s 256M "${work}/disk${n}"
+    truncate -s 260M "${work}/disk${n}"
   done
   # So that the commands of masterd can run here, too.
-  { echo 127.0.0.1 localhost "${HOSTNAME}" && printf '10.78.0.%s host%s\n' 1 1 2 2; } >"${work}/hosts"
+  { echo 127.0.0.1 localhost "${HOSTNAME}" && printf '10.78.0.%s host%s\n' 1 1 2 2 3 3; } >"${work}/hosts"
   mount --bind "${work}/hosts" /etc/hosts
+}
+
+# It needs no kernel of its own, so it runs the system of the guests in namespaces, which is much faster.
+start_witness() {
+  local root="${work}/3/root"
+  witness_cgroup="$(findmnt --first-only -n -t cgroup2 -o TARGET)$(sed -n 's/^0:://p' /proc/self/cgroup)/masterd-witness-$$"
+  mkdir -p "${root}" "${witness_cgroup}"
+  cp --sparse=always "${IMAGE}/disk" "${work}/3"
+  ip link delete port3
+  setsid setpriv --pdeathsig KILL unshare --net --mount --uts --ipc bash -ec "
+    echo 0 >'${witness_cgroup}/cgroup.procs'
+    ip link add eth0 up type veth peer port3 netns $$
+    ip address add 10.78.0.3/24 dev eth0
+    mount -o loop,nobarrier '${work}/3/disk' '${root}'
+    echo host3 >'${root}/etc/hostname'
+    exec unshare --pid --kill-child --cgroup tests/packages/boot.sh '${root}' multi-user.target" &>"${work}/3/console" &
+  witness=$!
+  disown
+  await connect 3 2>/dev/null
+}
+
+# Keeps the exit status.
+release_hardware() { # STATUS
+  # An immutable file cannot be removed.
+  chattr -i "${work}"/disk?
+  hang_up 3
+  [[ -z "${witness:-}" ]] || { kill -KILL "${witness}"; await find "${witness_cgroup}" -type d -delete 2>/dev/null; }
+  return "$1"
 }
 
 cut_link() { ip link set replication down; }
@@ -51,6 +79,9 @@ printf '%s\n' [Unit] DefaultDependencies=no After=systemd-modules-load.service B
   'ExecStart=drbdsetup events2 all' StandardOutput=file:/dev/ttyS1 >replica.service
 ln -sf ../replica.service multi-user.target.wants
 systemctl start replica
+modprobe dm-mod
+vgcreate -qq group /dev/ubdb
+lvcreate -qq -L 256M -n replica group
 END
 }
 
@@ -63,24 +94,16 @@ lose_guest() { # N
   disconnect "$1"
 }
 
-start_servers() { # ID...
-  local id home
-  for id; do
-    home="${work}/server${id}"
-    mkdir -p "${home}"
-    echo "${id}" >"${home}/myid"
-    printf '%s\n' "tickTime=${SERVER_TICK_S}000" initLimit=10 syncLimit=5 admin.enableServer=false forceSync=no \
-      '4lw.commands.whitelist=*' "dataDir=${home}" "clientPort=218${id}" \
-      server.1="${HERE}:2881:3881" server.2="${HERE}:2882:3882" server.3="${HERE}:2883:3883" >"${home}/zoo.cfg"
-    java -Xmx128m -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -cp '.tools/zookeeper/*' \
-      org.apache.zookeeper.server.quorum.QuorumPeerMain "${home}/zoo.cfg" &>>"${home}.log" &
-    echo $! >"${home}/pid"
-    daemons+=($!)
+start_daemon() { on "$1" "cd /etc/systemd/system && systemctl start masterd-*-$2*.service"; } # N KIND
+
+on_each() { # FUNCTION N...
+  local n jobs=()
+  for n in "${@:2}"; do
+    "$1" "${n}" &
+    jobs+=($!)
   done
+  for n in "${jobs[@]}"; do wait "${n}"; done
 }
 
-stop_servers() { # ID...
-  local id
-  for id; do kill -KILL "$(<"${work}/server${id}/pid")"; done
-  for id; do await not is_open "218${id}"; done
-}
+start_server() { start_daemon "$1" zookeeper; }
+kill_server() { on "$1" "systemctl kill --signal KILL 'masterd-*-zookeeper*'; systemctl stop 'masterd-*-zookeeper*'"; }

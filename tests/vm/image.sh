@@ -12,6 +12,7 @@ readonly PACKAGES=(
   fence-agents                        # for fencing.sh
   e2fsprogs lvm2 nfs-kernel-server    # for nfs.sh
   drbd-utils postgresql               # for drbd.sh
+  default-jre-headless                # for its ZooKeeper servers
   certbot wireguard-tools podman crun # for unit_kinds.sh
 )
 

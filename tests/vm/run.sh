@@ -23,10 +23,7 @@ main() {
   tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
     mkfs.ext4=e2fsprogs pgrep=procps
   [[ "$*" == @(drbd|fencing|lvm) ]] || tools/apt.sh qemu-system-x86_64=qemu-system-x86
-  if [[ " $* " == *" drbd "* ]]; then
-    tools/apt.sh psql=postgresql-client jq=jq java=default-jre-headless
-    tools/build/zookeeper_jars.sh >/dev/null
-  fi
+  [[ " $* " != *" drbd "* ]] || tools/apt.sh psql=postgresql-client jq=jq
   tests/vm/image.sh
   for part; do stage "${part}" unshare --net --mount "tests/vm/${part}.sh"; done
   summary

@@ -3,6 +3,12 @@
 # It is Linux 6.1 with its real drivers for DRBD and softdog, but has no hardware; see uml_init.sh. Sourced after guests.sh.
 # shellcheck disable=SC2154
 
+# Each system call of a guest switches between two processes, which is several times faster on one core.
+core_of() { # N
+  perl -ne 'BEGIN { $n = shift } /^Cpus_allowed_list:\s*(.*)/ or next;
+    @cores = map { @ends = split /-/; $ends[0] .. $ends[-1] } split /,/, $1; print $cores[$n % @cores]' "$1" /proc/self/status
+}
+
 # Replaces that of guests.sh. The second serial port is the standard output.
 run_machine() { # N ARGUMENTS-OF-THE-KERNEL [ARGUMENT]...
   local home="${work}/$1"
@@ -12,7 +18,7 @@ run_machine() { # N ARGUMENTS-OF-THE-KERNEL [ARGUMENT]...
   # - For a reset, the kernel executes the name under which it was started.
   # - The built-in driver harddog would take /dev/watchdog.
   # shellcheck disable=SC2016,SC2086
-  TMPDIR=/dev/shm setpriv --pdeathsig KILL prlimit --core=0 \
+  TMPDIR=/dev/shm setpriv --pdeathsig KILL prlimit --core=0 taskset --cpu-list "$(core_of "$1")" \
     unshare --pid --kill-child --mount-proc setsid --fork --wait bash -c 'exec -a /bin/true "$@"' - \
     "${IMAGE}/linux.uml" mem=1536M "uml_dir=${home}" "ubd0=${home}/disk" root=/dev/ubda rw init=/init "home=${home}" \
     "eth0=tuntap,port$1,02:00:00:00:00:0$1" con=null con0=null,fd:3 ssl=null ssl1=null,fd:4 \
