@@ -46,6 +46,11 @@ check_setup() {
   on 2 "systemctl -q disable drbd@r0.target && sed -i.good '/fenc/d; s/protocol C;/protocol A; after-sb-0pri discard-least-changes;/' /etc/drbd.d/r0.res"
   refused 'host2: .*protocol C;.*after-sb-0pri disconnect;.*fencing resource-and-stonith;.*fence-peer ".*host2: .*at boot' run "${init}"
   on 2 'systemctl -q enable drbd@r0.target && mv /etc/drbd.d/r0.res.good /etc/drbd.d/r0.res'
+  on 1 "sed -i.good \"s|^/dev/drbd0|UUID=\$(blkid -po value -s UUID -u filesystem /dev/group/replica)|\" /etc/fstab; systemctl daemon-reload"
+  refused 'host1: .*can resolve to the backing device' run "${init}"
+  on 1 "sed 's|^/dev/drbd0|/dev/ubdb|' /etc/fstab.good >/etc/fstab; systemctl daemon-reload"
+  refused 'host1: .*this host mounts /dev/ubdb there' run "${init}"
+  on 1 'mv /etc/fstab.good /etc/fstab; systemctl daemon-reload'
   echo "ok: setup refuses an unsafe resource, after ${SECONDS} s"
 }
 
