@@ -23,6 +23,7 @@ page() { # TEXT
   TEXT="$1" perl -0ne 'print +(grep { index($_, $ENV{TEXT}) >= 0 } /^```sh\n(.*?)^```/gms)[0] // "false"' docs/drbd.md |
     sed -e '/^apt-get/d; s|/dev/sdx|/dev/group/replica|; s/10\.0\.0\./10.78.0./; s/10\.0\.1\./10.79.0./' \
       -e "s|\(postgresql[/@]\)15|\1${POSTGRESQL}|g" \
+      -e 's/--ready/-D masterd.jobmanager.health-timeout=30s -D masterd.jobmanager.health-interval=30s &/' \
       -e 's/protocol C;/& ping-timeout 100; socket-check-timeout 5;/' \
       -e 's/and-stonith;/& c-plan-ahead 0; c-min-rate 0; resync-rate 50M;/' |
     perl -pe "s/after-stop-timeout=\K\d+/\$& * ${SLOWDOWN}/e"

@@ -52,7 +52,7 @@ case_maintenance() {
     reboot_guests "${n}"
     expect_service
     await_boot "${n}"
-    on $((3 - n)) "cd /opt/masterd; ./masterd maintenance off host${n} && ./masterd start-cluster --wait"
+    on $((3 - n)) "cd /opt/masterd; ./masterd maintenance off host${n} && ./masterd start-cluster --wait" >>"${work}/maintenance.log"
   done
 }
 
