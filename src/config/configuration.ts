@@ -58,7 +58,7 @@ export function resolveConfiguration(resolver: SettingResolver, confDir: string)
   };
   const files = resolveFiles(resolver, sections);
   const hostCheck = resolveHostCheck(resolver, { ...sections.service, ...sections.jobmanager });
-  const afterStopMs = commands.jobmanager?.afterStop?.timeoutMs;
+  const afterStopMs = commands.jobmanager?.cleanup?.timeoutMs;
   const watchdog = resolveWatchdog(resolver, { isZooKeeper, afterStopMs });
   const fencing = resolveFencing(resolver, { isZooKeeper });
   return {

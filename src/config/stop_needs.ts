@@ -12,7 +12,7 @@ export function stopNeedsOf(configuration: Configuration): StopNeeds {
   const { jobmanager: { command }, watchdog } = configuration;
   return {
     stopGraceMs: command?.stopGraceMs ?? 0,
-    afterStopMs: command?.afterStop?.timeoutMs ?? 0,
+    afterStopMs: command?.cleanup?.timeoutMs ?? 0,
     addressRemoval: addressRemovalOf(configuration),
     watchdogTimeoutMs: watchdog?.timeoutMs,
   };

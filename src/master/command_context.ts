@@ -19,17 +19,17 @@ export interface TermOptions {
 }
 
 interface ContextOptions extends TermOptions {
-  command: Pick<CommandOptions, "stopGraceMs" | "afterStop">;
+  command: Pick<CommandOptions, "stopGraceMs" | "cleanup">;
   confDir: string;
   tickTimeMs: number;
   logger: Logger;
 }
 
 export function contextOf(leadership: Leadership, options: ContextOptions): RunContext {
-  const { address, environment, lease = leadership, confDir, command: { afterStop } } = options;
+  const { address, environment, lease = leadership, confDir, command: { cleanup } } = options;
   return {
     environment: { ...leaderEnvironment(leadership, address, confDir), ...environment },
-    deadline: () => lease.deadline() - (afterStop?.timeoutMs ?? 0),
+    deadline: () => lease.deadline() - (cleanup?.timeoutMs ?? 0),
     onRenewal: (listener) => {
       const unsubscribe = lease.onRenewal(listener);
       // The loss moves the deadline, too, and must end a planned stop that is in progress.
@@ -45,12 +45,12 @@ export function contextOf(leadership: Leadership, options: ContextOptions): RunC
 
 /** Servers may grant a shorter session than was configured, and with it a shorter lease. */
 function maxStopGraceMs(
-  { command: { stopGraceMs, afterStop }, sessionTimeoutMs, tickTimeMs, logger }: ContextOptions,
+  { command: { stopGraceMs, cleanup }, sessionTimeoutMs, tickTimeMs, logger }: ContextOptions,
 ): number | undefined {
   if (sessionTimeoutMs === undefined) return undefined;
   const longestMs = Math.max(
     0,
-    longestStopGrace({ sessionTimeoutMs, tickTimeMs }) - (afterStop?.timeoutMs ?? 0),
+    longestStopGrace({ sessionTimeoutMs, tickTimeMs }) - (cleanup?.timeoutMs ?? 0),
   );
   if (stopGraceMs > longestMs) {
     logger.warn("the stop grace period is reduced to fit into the lease", {

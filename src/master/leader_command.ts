@@ -11,7 +11,7 @@ import type { Unreleased } from "../election/claims.ts";
 import type { LeaderAddress, Leadership } from "../election/leadership.ts";
 import { DEFECT_RETRY_MS, type Move } from "../election/switchover/planned_move.ts";
 import { RotatingLog } from "../os/log/rotating_log.ts";
-import type { RunContext } from "../supervisor/command_options.ts";
+import { guardedProcess, type RunContext } from "../supervisor/command_options.ts";
 import { CommandProgram } from "../supervisor/command_program.ts";
 import { CommandStartError, type CommandState } from "../supervisor/command_state.ts";
 import type { Replica } from "../supervisor/drbd/replica.ts";
@@ -155,7 +155,7 @@ export class LeaderCommand implements AsyncDisposable {
   /** What the history records of the cleanup. */
   get afterStop(): { hasHook: boolean; isFailing: boolean } {
     return {
-      hasHook: needsMoreThanKill(this.settings.afterStop),
+      hasHook: needsMoreThanKill(this.settings.cleanup),
       isFailing: isCleanupFailing(this.#supervisor.holdings),
     };
   }
@@ -181,7 +181,7 @@ export class LeaderCommand implements AsyncDisposable {
 
   /** Whether force could free a disk that this host has. */
   get canFreeDisk(): boolean {
-    return !this.settings.afterStop?.sparesDiskUsers && this.program.report.heldDisks !== undefined;
+    return !this.settings.cleanup?.sparesDiskUsers && this.program.report.heldDisks !== undefined;
   }
 
   get settings(): JobmanagerCommand {
@@ -229,7 +229,7 @@ export class LeaderCommand implements AsyncDisposable {
 
   /** Takes charge of the move if an after-stop hook could prevent it. */
   stopForMove(move: Move): boolean {
-    if (!this.isLeading || this.settings.afterStop === undefined) return false;
+    if (!this.isLeading || this.settings.cleanup === undefined) return false;
     if (move.isForDefect && !needsCleanup(this.#supervisor.holdings)) return false;
     this.#plannedStop!.request(move);
     return true;
@@ -264,7 +264,7 @@ export class LeaderCommand implements AsyncDisposable {
     const ended = new AnySignal([options.signal, disposed.signal]);
     const ready = Promise.withResolvers<boolean>();
     const onReady = () => ready.resolve(true);
-    const needsCleanup = this.settings.afterStop !== undefined && options.lease === undefined;
+    const needsCleanup = this.settings.cleanup !== undefined && options.lease === undefined;
     this.#supervisor.note({ kind: "term-began", needsCleanup });
     this.#plannedStop = new PlannedStop(this.#supervisor, this.#options.logger);
     const run = (signal: AbortSignal) =>
@@ -281,7 +281,7 @@ export class LeaderCommand implements AsyncDisposable {
       end: () => Promise.allSettled([end]),
       unreachableStops: this.#options.reachability &&
         ((signal) => this.#limitStops(leadership, signal)),
-      lateCleanup: this.settings.afterStop &&
+      lateCleanup: this.settings.cleanup &&
         ((signal) => this.release.cleanUpAtDeadline(context, signal)),
     }, new AbortController().signal);
     end.then(() => ready.resolve(false), ready.reject);
@@ -382,16 +382,17 @@ export class LeaderCommand implements AsyncDisposable {
 
   #openSupervisor(): Supervisor {
     const { command, unfinished, quorum, access, onWorkload } = this.#options;
-    const { argv, stopGraceMs, stopSignal, afterStop, logMaxBytes, zookeeperPort: port } = command;
+    const { argv, stopSignal } = guardedProcess(command);
+    const { stopGraceMs, cleanup, logMaxBytes, zookeeperPort: port } = command;
     const relay = quorum === undefined || port === undefined
       ? undefined
       : { quorum, port, tls: access?.tls };
     return new Supervisor({
       ...this.#options,
-      command: { argv, stopGraceMs, stopSignal, afterStop, logMaxBytes, relay },
-      isPlaceholder: command.isPlaceholder,
+      command: { argv, stopGraceMs, stopSignal, cleanup, logMaxBytes, relay },
+      isPlaceholder: command.kind !== "command",
       unfinished: unfinished &&
-        { workload: withCurrentHook(unfinished.workload, afterStop), reason: unfinished.reason },
+        { workload: withCurrentHook(unfinished.workload, cleanup), reason: unfinished.reason },
       onWorkload: (workload, kept) => {
         if (workload === undefined) this.#sessions.close();
         return onWorkload?.(workload, kept);
@@ -412,24 +413,29 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   #openProgram(): Program {
-    const { command: { afterStop, logMaxBytes }, logFile, logKept, logger } = this.#options;
+    const { command: { cleanup, logMaxBytes }, logFile, logKept, logger } = this.#options;
     const { confDir, savedPaths = [], replica } = this.#options;
     const options = {
-      settings: () => this.settings,
       switch: this.switch,
       onState: (state: CommandState) => this.#show(state),
       logger,
     };
-    if (this.units === undefined) return new CommandProgram(this.#supervisor, options);
+    if (this.units === undefined) {
+      return new CommandProgram(this.#supervisor, {
+        ...options,
+        settings: () => ({ ...guardedProcess(this.settings), restart: this.settings.restart }),
+      });
+    }
     const log = new RotatingLog(logFile, { maxBytes: logMaxBytes, kept: logKept });
     return new UnitGroup(this.#supervisor, {
       ...options,
+      settings: () => this.settings,
       host: this.units,
       requireMounts: replica?.requireMounts.bind(replica),
       diskHolders: this.diskHolders,
-      afterStop: afterStop?.argv,
-      drbd: afterStop?.drbd,
-      sparesDiskUsers: afterStop?.sparesDiskUsers,
+      afterStop: cleanup?.argv,
+      drbd: cleanup?.drbd,
+      sparesDiskUsers: cleanup?.sparesDiskUsers,
       hasBeforeStart: this.#options.command.beforeStart !== undefined,
       confDir,
       savedPaths,

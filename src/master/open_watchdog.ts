@@ -24,7 +24,7 @@ export async function openWatchdog(
   const { watchdog, zookeeper, confDir, jobmanager } = configuration;
   if (watchdog === undefined || recorder === undefined) return undefined;
   const { Watchdog } = await import("../supervisor/watchdog/watchdog.ts");
-  const hook = jobmanager.command?.afterStop;
+  const hook = jobmanager.command?.cleanup;
   const environment = { MASTERD_ROLE: "standby", ...masterEnvironment(address, confDir) };
   const test = {
     // The same after a restart, so that an attempt of a dead daemon is found and killed.

@@ -61,12 +61,35 @@ export interface CommandOptions {
   /** SIGTERM by default. */
   stopSignal?: Deno.Signal;
   beforeStart?: Hook;
-  afterStop?: Cleanup;
+  /** Session files and orders to guards call it `afterStop`, because other releases read them. */
+  cleanup?: Cleanup;
   /** A log file that reaches this size is rotated. */
   logMaxBytes: number;
   /** The working directory of the command; that of the daemon by default. */
   cwd?: string;
   relay?: RelayedEnsemble;
+}
+
+/** The process that the guard of a leader runs. */
+export interface GuardedProcess extends Readonly<Pick<CommandOptions, "argv" | "stopSignal">> {
+  /** With `hot`, it is started in advance and activated by the leader. */
+  readonly standby: "cold" | "hot";
+  readonly reloadSignal: Deno.Signal;
+}
+
+/** It cannot wait for an activation, and a reload must not end it. */
+const PLACEHOLDER: GuardedProcess = {
+  argv: ["sleep", "infinity"],
+  standby: "cold",
+  stopSignal: "SIGTERM",
+  reloadSignal: "SIGCONT",
+};
+
+/** Units and hooks run around a process that does nothing, so that a guard enforces their cleanup. */
+export function guardedProcess(
+  program: { kind: "command" } & GuardedProcess | { kind: "units" | "hooks" },
+): GuardedProcess {
+  return program.kind === "command" ? program : PLACEHOLDER;
 }
 
 /** The environment of a command and its deadline. For a leader, both depend on the leadership. */

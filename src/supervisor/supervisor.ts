@@ -191,8 +191,8 @@ export class Supervisor implements AsyncDisposable {
   }
 
   #noteActivation(): void {
-    const { beforeStart, afterStop } = this.#options.command;
-    if (beforeStart && afterStop) this.#hookMounts.begin();
+    const { beforeStart, cleanup } = this.#options.command;
+    if (beforeStart && cleanup) this.#hookMounts.begin();
     this.note({ kind: "activated" });
   }
 
@@ -300,7 +300,7 @@ export class Supervisor implements AsyncDisposable {
     signal: AbortSignal,
   ): Promise<SupervisedCommand> {
     const { onSessions, logger, logFile, logKept } = this.#options;
-    const { argv, stopTimeoutMs: _, ...settings } = this.#options.command;
+    const { argv, stopTimeoutMs: _, cleanup: __, ...settings } = this.#options.command;
     const order = { command: argv, ...settings, logFile, logKept, ...this.#terms(context) };
     const workload = { ...guard.workload, ...(order.afterStop && { afterStop: order.afterStop }) };
     try {
@@ -340,14 +340,14 @@ export class Supervisor implements AsyncDisposable {
 
   /** What an order takes from its context. */
   #terms({ maxStopGraceMs = Infinity, environment, isStandby }: RunContext) {
-    const { stopGraceMs, beforeStart, afterStop, cwd = this.#cwd } = this.#options.command;
+    const { stopGraceMs, beforeStart, cleanup, cwd = this.#cwd } = this.#options.command;
     const call = <Hook>(hook?: Hook) =>
       hook && !isStandby ? { ...hook, environment, cwd } : undefined;
     return {
       environment,
       stopGraceMs: Math.min(stopGraceMs, maxStopGraceMs),
       beforeStart: call(beforeStart),
-      afterStop: call(afterStop),
+      afterStop: call(cleanup),
     };
   }
 

@@ -22,6 +22,8 @@ import { CLOCK_AHEAD_MS, type FakeGuard, FakeSystem } from "../support/fakes/gua
 import { RESTART } from "./restarts.ts";
 import type { Systemd } from "./systemd.ts";
 import { Actor } from "./world.ts";
+import type { LeaderSettings } from "../../src/config/sections/leader_command.ts";
+import type { UnitLimits } from "../../src/supervisor/command_options.ts";
 
 export const AFTER_STOP_MS = 2000;
 export const STOP_TIMEOUT_MS = 90_000;
@@ -78,20 +80,24 @@ export class Guards extends FakeSystem {
 
   /** The real program of a daemon with these guards: units, or else a command with both hooks. */
   open(
-    settings: Partial<LeaderCommandOptions["command"]>,
+    { units, unitLimits = {}, hasOnlyHooks, ...settings }: Partial<LeaderSettings> & {
+      units?: readonly string[];
+      unitLimits?: UnitLimits;
+      hasOnlyHooks?: boolean;
+    },
     options: Partial<LeaderCommandOptions> = {},
   ): LeaderCommand {
-    const { units } = settings;
+    const command = {
+      kind: "command",
+      argv: ["serve"],
+      standby: "cold",
+      stopSignal: "SIGTERM",
+      reloadSignal: "SIGHUP",
+    } as const;
     const hook = { argv: ["hook"], timeoutMs: AFTER_STOP_MS } as const;
     return new LeaderCommand({
       command: {
-        ...{
-          argv: ["serve"],
-          standby: "cold",
-          stopSignal: "SIGTERM",
-          reloadSignal: "SIGHUP",
-          logMaxBytes: 1,
-        },
+        logMaxBytes: 1,
         ...{
           stopGraceMs: 1000,
           stopTimeoutMs: STOP_TIMEOUT_MS,
@@ -101,8 +107,8 @@ export class Guards extends FakeSystem {
         health: { intervalMs: 5000, timeoutMs: 5000, failures: 3 },
         restart: RESTART,
         ...units
-          ? { isPlaceholder: true, afterStop: { units, timeoutMs: AFTER_STOP_MS } }
-          : { beforeStart: hook, afterStop: hook },
+          ? { kind: "units", units, unitLimits, cleanup: { units, timeoutMs: AFTER_STOP_MS } }
+          : { ...hasOnlyHooks ? { kind: "hooks" } : command, beforeStart: hook, cleanup: hook },
         ...settings,
       },
       ...{

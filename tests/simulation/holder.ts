@@ -79,7 +79,7 @@ export class Holder {
     this.#openedAt = cluster.world.now;
     const settings = this.#hasUnits
       ? { units: Object.keys(SHOP) }
-      : { isPlaceholder: cluster.settings.disk !== "hooks" || undefined };
+      : { hasOnlyHooks: cluster.settings.disk !== "hooks" };
     const command = this.command = this.#guards.open(settings, {
       unfinished,
       switch: restarts.switch,

@@ -11,6 +11,7 @@ import { KEYS } from "../keys.ts";
 import { contains } from "../../state/files/options.ts";
 import type { NamedFile } from "./named_files.ts";
 import { type Step, stepsOf } from "./steps.ts";
+import { guardedProcess } from "../../supervisor/command_options.ts";
 
 export interface RequiredFile extends FileNeed {
   /** The setting that names it. */
@@ -37,7 +38,8 @@ export function requiredFiles(
   workingDirectory: string,
 ): RequiredFile[] {
   if (command === undefined) return [];
-  const { argv, beforeStart, afterStop, ready } = command;
+  const { argv } = guardedProcess(command);
+  const { beforeStart, cleanup, ready } = command;
   const [hook, own] = [beforeStart ? stepsOf(beforeStart.argv) : [], stepsOf(argv)];
   const needs = (key: Key<unknown>, steps: Step[], before: Step[] = []): RequiredFile[] =>
     needsOf(steps, { before, workingDirectory }).map((need) => (
@@ -60,7 +62,7 @@ export function requiredFiles(
       ? needs(KEYS.jobmanagerReady, stepsOf(ready.argv), beforeCheck)
       : [],
     // It also runs if before-start has failed.
-    ...afterStop?.argv ? needs(KEYS.jobmanagerAfterStop, stepsOf(afterStop.argv)) : [],
+    ...cleanup?.argv ? needs(KEYS.jobmanagerAfterStop, stepsOf(cleanup.argv)) : [],
   ].filter(({ kind, path }) =>
     kind !== "configuration" ||
     !mentions(service, { path: resolve(workingDirectory, path), workingDirectory })

@@ -16,8 +16,10 @@ export interface CommandConfiguration extends Readonly<Omit<CommandOptions, "cwd
 }
 
 /** The longest time that a planned stop can take. */
-export function longestStopMs(command: CommandConfiguration | undefined): number {
-  return (command?.stopTimeoutMs ?? 0) + (command?.afterStop?.timeoutMs ?? 0);
+export function longestStopMs(
+  command: Pick<CommandConfiguration, "stopTimeoutMs" | "cleanup"> | undefined,
+): number {
+  return (command?.stopTimeoutMs ?? 0) + (command?.cleanup?.timeoutMs ?? 0);
 }
 
 export function resolveDelays(

@@ -135,7 +135,7 @@ function warnOfDetaching(
 ): void {
   const afterStop = {
     key: LEADER_KEYS.jobmanagerAfterStop.name,
-    isSet: jobmanager?.afterStop !== undefined,
+    isSet: jobmanager?.cleanup !== undefined,
   };
   const warn = (key: Key<unknown>, ...command: Parameters<typeof detachingWarnings>) => {
     for (const message of detachingWarnings(...command)) resolver.warn(key, message);

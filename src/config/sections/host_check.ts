@@ -91,7 +91,7 @@ function findMistake(target: ProbeTarget, { command, virtualIps }: Service): str
   if (virtualIps?.some(({ address }) => hostKey(address) === hostKey(host))) {
     return `the leader answers at ${host} for all masters; check localhost instead`;
   }
-  const ready = command?.standby === "cold" ? command.ready : undefined;
+  const ready = command?.standby === "hot" ? undefined : command?.ready;
   if (ready && ready.kind !== "command" && portOf(ready).port === port && isLoopback(host)) {
     return `standbys would fail it, because only the leader's command has port ${port}; ` +
       "masterd.jobmanager.ready already checks that";

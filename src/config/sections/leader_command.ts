@@ -1,5 +1,11 @@
 import { CONFIRMATION_LIMIT_MS } from "../../election/switchover/documents.ts";
-import type { Argv, Hook, UnitLimits } from "../../supervisor/command_options.ts";
+import type {
+  Argv,
+  Cleanup,
+  GuardedProcess,
+  Hook,
+  UnitLimits,
+} from "../../supervisor/command_options.ts";
 import type { HealthOptions } from "../../supervisor/health/health_checks.ts";
 import type { ProbeTarget } from "../../supervisor/health/probe.ts";
 import { invalidText } from "../../base/config_error.ts";
@@ -180,22 +186,40 @@ export const KEYS = {
   ),
 };
 
-/** The command that a master runs only while it is the leader. */
-export interface JobmanagerCommand extends CommandConfiguration {
-  /** Only units or hooks are configured. They run around a process that does nothing, so that a guard enforces `after-stop`. */
-  readonly isPlaceholder?: true;
-  readonly units?: readonly string[];
-  readonly unitLimits?: UnitLimits;
+/** What a master runs only while it is the leader. Each kind excludes the fields of the others. */
+export type JobmanagerCommand = CommandSettings | UnitSettings | HookSettings;
+
+interface CommandSettings extends LeaderSettings, GuardedProcess {
+  readonly kind: "command";
+  readonly units?: never;
+  readonly unitLimits?: never;
+}
+
+interface UnitSettings extends LeaderSettings, WithoutProcess {
+  readonly kind: "units";
+  readonly units: readonly string[];
+  readonly unitLimits: UnitLimits;
+  readonly cleanup: Cleanup;
+}
+
+/** Only before-start, after-stop or both are configured. */
+interface HookSettings extends LeaderSettings, WithoutProcess {
+  readonly kind: "hooks";
+  readonly units?: never;
+  readonly unitLimits?: never;
+}
+
+type WithoutProcess = { readonly [Field in keyof GuardedProcess]?: never };
+
+/** What applies to a command, to units and to hooks alike. */
+export interface LeaderSettings extends Omit<CommandConfiguration, keyof GuardedProcess> {
   /** That of the daemon by default. */
   readonly user?: string;
-  /** With `hot`, it is started in advance and activated by the leader. */
-  readonly standby: "cold" | "hot";
   /** The health check. Without it the command is ready as soon as it is started. */
   readonly ready?: ProbeTarget;
   readonly readyTimeoutMs: number;
   /** Limits a stop while clients cannot reach the leader, and another master could serve. */
   readonly unreachableStopTimeoutMs?: number;
-  readonly reloadSignal: Deno.Signal;
   readonly validate?: Hook;
   readonly health: Readonly<Pick<HealthOptions, "intervalMs" | "timeoutMs" | "failures">>;
   /** How long this master stays out of the election after it gave up leadership. */
@@ -203,15 +227,6 @@ export interface JobmanagerCommand extends CommandConfiguration {
   /** The port of its ZooKeeper relay; 0 for a free one, undefined for no relay. */
   readonly zookeeperPort?: number;
 }
-
-/** It cannot wait for an activation, and a reload must not end it. */
-const PLACEHOLDER = {
-  isPlaceholder: true,
-  argv: ["sleep", "infinity"],
-  standby: "cold",
-  stopSignal: "SIGTERM",
-  reloadSignal: "SIGCONT",
-} as const;
 
 /** Whether a leader runs a command or a hook. */
 export function runsOnLeader(resolver: SettingResolver): boolean {
@@ -226,12 +241,12 @@ export function runsOnLeader(resolver: SettingResolver): boolean {
 
 /** The resource of masterd.jobmanager.drbd. */
 export function drbdOf(command: JobmanagerCommand | undefined): string | undefined {
-  return command?.afterStop?.drbd;
+  return command?.cleanup?.drbd;
 }
 
 /** The name of the user's program, if masterd runs one. */
 export function programOf(command: JobmanagerCommand | undefined): string | undefined {
-  return command?.isPlaceholder ? command.units?.at(-1) : command?.argv[0];
+  return command?.kind === "command" ? command.argv[0] : command?.units?.at(-1);
 }
 
 export function resolveJobmanager(
@@ -240,7 +255,8 @@ export function resolveJobmanager(
 ): JobmanagerCommand | undefined {
   const argv = resolver.get(KEYS.jobmanagerCommand);
   const stopGraceMs = resolver.getOr(KEYS.jobmanagerStopGrace, context.sessionTimeoutMs / 4);
-  const command = {
+  // The order of these calls is that of the settings in reports.
+  const { standby, stopSignal, reloadSignal, ...command } = {
     standby: resolver.get(KEYS.jobmanagerStandby),
     ready: resolveHealthCheck(resolver),
     readyTimeoutMs: resolver.get(KEYS.jobmanagerReadyTimeout),
@@ -264,7 +280,7 @@ export function resolveJobmanager(
       KEYS.jobmanagerBeforeStart,
       KEYS.jobmanagerBeforeStartTimeout,
     ),
-    afterStop: resolveHook(resolver, KEYS.jobmanagerAfterStop, KEYS.jobmanagerAfterStopTimeout),
+    cleanup: resolveHook(resolver, KEYS.jobmanagerAfterStop, KEYS.jobmanagerAfterStopTimeout),
     logMaxBytes: context.logMaxBytes,
     restart: {
       ...resolveDelays(resolver, KEYS.jobmanagerRestartDelay, KEYS.jobmanagerRestartDelayMax),
@@ -275,22 +291,24 @@ export function resolveJobmanager(
     zookeeperPort: resolver.get(KEYS.jobmanagerZookeeperPort),
   };
   const unreachable = resolveUnreachableStop(resolver, command);
-  const units = resolveUnits(resolver, command.standby);
+  const units = resolveUnits(resolver, standby);
   const sparesDiskUsers = !resolver.get(KEYS.jobmanagerForceUnmount);
   if (runsOnLeader(resolver) && !resolver.isSet(KEYS.jobmanagerUnits)) {
     resolver.warnOfUnused([KEYS.jobmanagerForceUnmount], KEYS.jobmanagerUnits.name);
   }
   const drbd = resolveDrbd(resolver);
-  if (argv !== undefined) return { argv, ...command, ...unreachable };
+  if (argv !== undefined) {
+    return { kind: "command", argv, standby, stopSignal, reloadSignal, ...command, ...unreachable };
+  }
   if (resolver.isSet(KEYS.jobmanagerCommand) || !runsOnLeader(resolver)) return undefined;
   resolver.warnOfUnused(
     [KEYS.jobmanagerStandby, KEYS.jobmanagerStopSignal, KEYS.jobmanagerReloadSignal],
     KEYS.jobmanagerCommand.name,
   );
-  if (units === undefined) return { ...command, ...PLACEHOLDER };
-  const hook = command.afterStop ??
+  if (units === undefined) return { kind: "hooks", ...command };
+  const hook = command.cleanup ??
     { timeoutMs: resolver.get(KEYS.jobmanagerAfterStopTimeout) };
-  const afterStop = {
+  const cleanup = {
     ...hook,
     units,
     ...drbd && { drbd },
@@ -300,7 +318,7 @@ export function resolveJobmanager(
     startMs: resolver.isSet(KEYS.jobmanagerReadyTimeout) ? command.readyTimeoutMs : undefined,
     stopMs: resolver.isSet(KEYS.jobmanagerStopTimeout) ? command.stopTimeoutMs : undefined,
   };
-  return { ...command, ...unreachable, ...PLACEHOLDER, units, unitLimits, afterStop };
+  return { kind: "units", ...command, ...unreachable, units, unitLimits, cleanup };
 }
 
 function resolveUnits(resolver: SettingResolver, standby: "cold" | "hot"): string[] | undefined {

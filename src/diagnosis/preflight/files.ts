@@ -1,5 +1,5 @@
 import { fileURLToPath } from "node:url";
-import type { Argv, Hook } from "../../supervisor/command_options.ts";
+import { type Argv, guardedProcess, type Hook } from "../../supervisor/command_options.ts";
 import type { Problem } from "../../base/config_error.ts";
 import type { Key } from "../../config/key.ts";
 import { KEYS } from "../../config/keys.ts";
@@ -103,10 +103,10 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
     if (hook?.argv) needs.push(programNeed(key, hook.argv, place));
   };
   addHook(KEYS.jobmanagerBeforeStart, command?.beforeStart);
-  addHook(KEYS.jobmanagerAfterStop, command?.afterStop);
+  addHook(KEYS.jobmanagerAfterStop, command?.cleanup);
   // A before-start hook may mount these programs.
   if (command !== undefined && command.beforeStart === undefined && !command.units?.some(isMount)) {
-    addProgram(KEYS.jobmanagerCommand, command.argv);
+    addProgram(KEYS.jobmanagerCommand, guardedProcess(command).argv);
     if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
   }
   const check = configuration.hostCheck?.target;

@@ -109,8 +109,8 @@ function checkStopGrace(loaded: Loaded, granted: LeaseTerms): Partial<Findings> 
 function checkAfterStop(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
   const { configuration, places } = loaded;
   const { zookeeper, jobmanager: { command } } = configuration;
-  if (command?.afterStop === undefined) return {};
-  const { stopGraceMs, afterStop: { timeoutMs } } = command;
+  if (command?.cleanup === undefined) return {};
+  const { stopGraceMs, cleanup: { timeoutMs } } = command;
   const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
   // A grace period that is too long by itself has its own message.
   if (leftMs < 0) return {};

@@ -14,6 +14,7 @@ import {
 import type { HostNeeds } from "./host_facts.ts";
 import { PEER_PORTS } from "./plan.ts";
 import { findShippedJars } from "../../zookeeper_daemon/shipped_jars.ts";
+import { guardedProcess } from "../../supervisor/command_options.ts";
 
 /** Programs that the scripts and the deployment use, and their Debian packages. */
 export const TOOLS: ReadonlyMap<string, string> = new Map([
@@ -76,7 +77,7 @@ export async function hostNeeds(
       ? storage.path
       : undefined;
     const commands = [
-      masters.some(isHere) ? jobmanager.command : undefined,
+      masters.some(isHere) && jobmanager.command ? guardedProcess(jobmanager.command) : undefined,
       masters.some(isHere) && check?.kind === "command" ? check : undefined,
       workers.some(isHere) ? taskmanager.command : undefined,
     ];

@@ -104,7 +104,7 @@ export async function masterNeeds(
 function needsReleaseUnit(
   { highAvailability: { mode }, jobmanager: { command }, watchdog }: Configuration,
 ): boolean {
-  return mode.kind === "zookeeper" && !command?.units && !command?.afterStop && !watchdog;
+  return mode.kind === "zookeeper" && !command?.units && !command?.cleanup && !watchdog;
 }
 
 /** Undefined if the cluster has no servers of its own. */

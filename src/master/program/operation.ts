@@ -84,7 +84,7 @@ export async function operateProgram(
     },
     configured,
     hasCommand: command !== undefined,
-    mayLeaveRemains: command?.standby === "hot" || command?.afterStop !== undefined,
+    mayLeaveRemains: command?.standby === "hot" || command?.cleanup !== undefined,
     isForced,
     skipsValidation,
     timeoutMs: timeoutMs ??

@@ -34,7 +34,7 @@ test(
 
 test("without force-unmount, a failed file system waits for its users", SHOP, async (host) => {
   await host.open({
-    afterStop: { units: host.listed, timeoutMs: AFTER_STOP_MS, sparesDiskUsers: true },
+    cleanup: { units: host.listed, timeoutMs: AFTER_STOP_MS, sparesDiskUsers: true },
   });
   await host.lead();
   breakDisk(host);

@@ -20,6 +20,7 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
   const text = "masterd.jobmanager.command: a\nmasterd.taskmanager.command: b\n";
   assert.deepEqual(await commandsOf(text), {
     jobmanager: {
+      kind: "command",
       argv: ["a"],
       ready: undefined,
       readyTimeoutMs: 60_000,
@@ -30,7 +31,7 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
       stopSignal: "SIGTERM",
       validate: undefined,
       beforeStart: undefined,
-      afterStop: undefined,
+      cleanup: undefined,
       logMaxBytes: 64 * 1024 * 1024,
       restart: { initialDelayMs: 1000, maxDelayMs: 30_000, attempts: 3, stableAfterMs: 60_000 },
       coolDownMs: 60_000,
@@ -53,6 +54,19 @@ Deno.test("loadConfiguration() has defaults for all other settings of a command"
     },
   });
   assert.deepEqual(await warningsOf(text), []);
+});
+
+Deno.test("loadConfiguration() gives units and hooks no command", async () => {
+  for (
+    const [key, kind] of [["units", "units"], ["before-start", "hooks"], ["after-stop", "hooks"]]
+  ) {
+    const { command } = (await load(`masterd.jobmanager.${key}: a\n`)).configuration.jobmanager;
+    assert.deepEqual([command?.kind, command?.argv, command?.standby], [
+      kind,
+      undefined,
+      undefined,
+    ]);
+  }
 });
 
 Deno.test("loadConfiguration() reads every key of a command", async () => {
@@ -86,6 +100,7 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
   assert.deepEqual(warnings, []);
   assert.equal(configuration.zookeeper.tickTimeMs, 1000);
   assert.deepEqual(configuration.jobmanager.command, {
+    kind: "command",
     argv: ["java", "-jar", "a b.jar"],
     ready: { kind: "http", url: "http://localhost:1/x" },
     readyTimeoutMs: 2000,
@@ -96,7 +111,7 @@ Deno.test("loadConfiguration() reads every key of a command", async () => {
     stopSignal: "SIGTERM",
     validate: undefined,
     beforeStart: undefined,
-    afterStop: undefined,
+    cleanup: undefined,
     logMaxBytes: 1024 * 1024,
     restart: { initialDelayMs: 7000, maxDelayMs: 8000, attempts: 9, stableAfterMs: 10_000 },
     coolDownMs: 11_000,

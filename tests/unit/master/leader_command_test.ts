@@ -13,6 +13,7 @@ function leaderCommand(options: Partial<LeaderCommandOptions> = {}) {
   const log = recordedLog();
   const command = new LeaderCommand({
     command: {
+      kind: "command",
       argv: ["lead"],
       standby: "cold",
       reloadSignal: "SIGHUP",

@@ -12,7 +12,7 @@ const CASES: [settings: object, fitness: object, answer: RegExp][] = [
   [{ zookeeper: {} }, {}, /^409.*without masterd.failsafe/s],
   [{ state: { files: {}, required: [] } }, {}, /^409.*saved files/s],
   [{ state: { required: ["jobs"] } }, {}, /^409.*required entries/s],
-  [{ jobmanager: { command: { afterStop: { drbd: "r0" } } } }, {}, /^409.*DRBD/s],
+  [{ jobmanager: { command: { cleanup: { drbd: "r0" } } } }, {}, /^409.*DRBD/s],
   [{ rest: { bindAddress: "127.0.0.1" } }, {}, /^409.*could not reach it/s],
   [{}, { status: { maintenance: {} } }, /^409.*in maintenance/s],
   [{}, { worst: { level: "barred", reason: "no watchdog" } }, /^409.*no watchdog/s],

@@ -294,11 +294,11 @@ Deno.test("closing kills a guard that does not exit after its command", async ()
 
 for (const act of ["run", "activate"] as const) {
   Deno.test(`the order "${act}" waits until its after-stop hook is recorded, and is not sent if that fails`, async () => {
-    const afterStop = { argv: ["umount"] as [string], timeoutMs: 1000 };
+    const cleanup = { argv: ["umount"] as [string], timeoutMs: 1000 };
     const disk = Promise.withResolvers<void>();
     const recorded: unknown[] = [];
     await using own = supervised({
-      command: { argv: ["serve"], stopGraceMs: 0, logMaxBytes: 1000, afterStop },
+      command: { argv: ["serve"], stopGraceMs: 0, logMaxBytes: 1000, cleanup },
       onWorkload(workload) {
         recorded.push(workload?.afterStop);
         if (workload?.afterStop) return disk.promise;

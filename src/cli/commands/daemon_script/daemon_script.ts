@@ -125,7 +125,7 @@ export async function settingsFor(
     timeouts: readTimeouts(environment, {
       shutdownTimeoutMs: configuration.shutdownTimeoutMs,
       waitsForUnits: kind === "standalonesession" && configuration.shutdownWaitsForUnits,
-      hookMs: configuration.jobmanager.command?.afterStop?.timeoutMs,
+      hookMs: configuration.jobmanager.command?.cleanup?.timeoutMs,
     }),
     output: context,
   };

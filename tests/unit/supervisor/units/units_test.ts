@@ -14,10 +14,10 @@ Deno.test("units are the program, and their cleanup counts as after-stop", async
       "[srv.mount, db@15-main]",
     ]
   ) {
-    const { units, afterStop } = (await load(`${KEY}: ${list}\n`)).configuration.jobmanager
+    const { units, cleanup } = (await load(`${KEY}: ${list}\n`)).configuration.jobmanager
       .command!;
     assert.deepEqual(units, ["srv.mount", "db@15-main.service"]);
-    assert.deepEqual(afterStop, { timeoutMs: 2000, units });
+    assert.deepEqual(cleanup, { timeoutMs: 2000, units });
   }
 });
 
