@@ -15,6 +15,7 @@ import {
   reportedLeaders,
 } from "./snapshot.ts";
 import { possibleHolder } from "./open_claims.ts";
+import { programWords } from "../supervisor/program_words.ts";
 
 const MAX_SENTENCE = 600;
 
@@ -60,9 +61,7 @@ function withLeader({ name, status }: AnsweringMaster, snapshot: ClusterSnapshot
   );
   if (hasHungDisk && commandOf(status)?.kind === "stopping") {
     return unknownService(
-      `${name} is stopping its ${
-        status.units ? "units" : "command"
-      }, but a disk of that host hangs`,
+      `${name} is stopping its ${programWords(status.units).name}, but a disk of that host hangs`,
     );
   }
   const outage = commandOutage(status, snapshot) ??
@@ -105,7 +104,7 @@ function commandOutage(
   { election: { programStop } }: ClusterSnapshot,
 ): string | undefined {
   const command = commandOf(status);
-  const subject = status.units ? "its units are" : "its command is";
+  const subject = `its ${programWords(status.units).is}`;
   const wait = unitWait(status);
   switch (command?.kind) {
     case undefined:
@@ -138,7 +137,7 @@ function whyOneMayServe(snapshot: ClusterSnapshot): string | undefined {
   const finishing = answering(snapshot).find(({ status }) => commandOf(status)?.isReady);
   if (finishing) {
     return `the ${
-      finishing.status.units ? "units run" : "command runs"
+      programWords(finishing.status.units).runs
     } on ${finishing.name}, but leadership is changing`;
   }
   if (election.kind === "seen" && election.damage === undefined) {

@@ -28,6 +28,7 @@ import { askStatus, checkSwitchover, findFilesProblem, followUnits } from "./tar
 import { MOVE_CAUSES } from "../election/fitness.ts";
 import { hookRetryMs, type SwitchoverCause } from "../election/switchover/documents.ts";
 import { checkLastSave, checkProgram, outputOfTarget } from "./program_check.ts";
+import { programWords } from "../supervisor/program_words.ts";
 
 export interface PlannedSwitchoverOptions extends Pick<RecordOptions, "actor" | "logger"> {
   /** The new leader, `host:port`; the first standby by default. */
@@ -116,10 +117,10 @@ export async function planAndSwitchOver(
     const onHold = (problem: string) =>
       options.onWait?.(
         `the ${
-          units ? "units are" : "command is"
+          programWords(units).is
         } stopped, but ${plan.from.participant} keeps leadership and repeats its cleanup ` +
           `for up to ${hookRetryMs(options) / 1000} s ` +
-          `(Ctrl-C restarts ${units ? "them" : "the command"} there): ${problem}`,
+          `(Ctrl-C restarts ${programWords(units).it} there): ${problem}`,
       );
     const request = {
       layout,

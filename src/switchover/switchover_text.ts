@@ -6,6 +6,7 @@ import type { FailureReason } from "../election/switchover/switch_over.ts";
 import { isOldLeader, type SwitchoverRefusal } from "../election/switchover/plan.ts";
 import type { PlannedSwitchover } from "./planned_switchover.ts";
 import { FORCE_RISKS } from "../base/text/force_risks.ts";
+import { programWords } from "../supervisor/program_words.ts";
 
 /** The result of a switchover on one line. */
 export function switchoverText(result: PlannedSwitchover, timeoutMs: number): string {
@@ -31,7 +32,7 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
     case "failed": {
       if (result.hold?.isCancelled) {
         return `${result.plan.from.participant} has cancelled the switchover and restarts its ${
-          result.hasUnits ? "units" : "command"
+          programWords(result.hasUnits).name
         }: ` +
           `${result.hold.problem}; ${consequence(result)}. ` +
           `Fix this first, or hand over anyway with \`masterd switchover --force\`, which risks ${FORCE_RISKS}`;

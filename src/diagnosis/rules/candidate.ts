@@ -24,6 +24,7 @@ import { connectAdvice, isAway } from "./unreachable_masters.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, isSilent } from "./silent_hosts.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
 export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Finding {
@@ -121,7 +122,7 @@ function ownObstacle(
     return no(
       "cooling-down",
       `${name} lets the other masters go first: its ${
-        status.units ? "units" : "command"
+        programWords(status.units).name
       } failed, and it is cooling down`,
       `${commandAdvice({ name, status })}. \`masterd program start\` ends the cool-down`,
     );

@@ -4,6 +4,7 @@ import { counted } from "../../base/text/phrases.ts";
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { type UnitReport, type UnitStep } from "../../supervisor/units/unit_status.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 /** The part of the leader's command status that findings use. */
 export interface CommandCondition {
@@ -100,7 +101,7 @@ export function commandAdvice({ name, status }: { name: string; status: MasterSt
       commandLog(name, status)
     }`
     : `Read ${commandLog(name, status)}, and fix the cause; masterd starts the ${
-      status.units ? "units" : "command"
+      programWords(status.units).name
     } again by itself`;
   return advice + sandboxHint(status, "ready");
 }

@@ -18,6 +18,7 @@ import { type Finding, type Rule, rule, some, WAIT } from "./finding.ts";
 import { REPLACE_DEAD_MASTER } from "./remedies.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 const OWN_CLUSTER_ID = "If that program should run next to masterd, give one of them another " +
   "high-availability.cluster-id and restart it";
@@ -248,7 +249,7 @@ function nextInQueue(snapshot: ClusterSnapshot): string {
   const { participant } = queue[0]!;
   if (startingMaster(snapshot)) {
     return `: ${participant} was elected, and its ${
-      runsUnits(snapshot) ? "units are" : "command is"
+      programWords(runsUnits(snapshot)).is
     } not ready yet`;
   }
   return answering(snapshot).some(({ name, status }) => name === participant && status.isElected)

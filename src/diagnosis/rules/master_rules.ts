@@ -31,6 +31,7 @@ import {
 import { duration, listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 import { notedCleanups, possibleHolder } from "../open_claims.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 /** Findings about the masters, and about the leader's command. */
 export const MASTER_RULES: readonly Rule[] = [
@@ -92,7 +93,7 @@ export const MASTER_RULES: readonly Rule[] = [
     // `masterd status` prints no advice.
     sentence: ({ name, status, readyTimeoutMs, checkError = "unknown" }) =>
       `The ${
-        status.units ? "service" : "command"
+        programWords(status.units).checked
       } on ${name} is still not ready, and will be stopped when it has used up ` +
       `masterd.jobmanager.ready-timeout (${duration(readyTimeoutMs!)}); last check: ${checkError}`,
     advice: ({ name, status }) =>

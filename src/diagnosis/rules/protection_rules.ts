@@ -6,6 +6,7 @@ import { findMaintenance } from "../../election/maintenance.ts";
 import { isCutOff } from "./unreachable_masters.ts";
 import { movingCommand } from "./remedies.ts";
 import { runsUnits } from "./command.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 /** Whether the command could be active on two hosts. */
 export const PROTECTION_RULES: readonly Rule[] = [
@@ -22,9 +23,7 @@ export const PROTECTION_RULES: readonly Rule[] = [
     sentence: ({ active, blocked }, snapshot) =>
       [
         active &&
-        `The ${runsUnits(snapshot) ? "units" : "last command"} may still be active on ${
-          listed(active)
-        }`,
+        `The ${programWords(runsUnits(snapshot)).last} may still be active on ${listed(active)}`,
         blocked,
       ].filter(
         Boolean,
@@ -66,10 +65,10 @@ export const PROTECTION_RULES: readonly Rule[] = [
     isTolerated: true,
     when: (snapshot) => some(reasons(snapshot, "kept")),
     isLong: true,
-    sentence: (masters, snapshot) =>
-      (runsUnits(snapshot)
-        ? "The units were restarted without releasing their"
-        : "The command was restarted without releasing its") + ` resources on ${listed(masters)}`,
+    sentence: (masters, snapshot) => {
+      const { was, its } = programWords(runsUnits(snapshot));
+      return `The ${was} restarted without releasing ${its} resources on ${listed(masters)}`;
+    },
     advice: () =>
       "Fix the cause on that host, such as a process that keeps a mount busy, because a failover would leave " +
       "the resources there. This warning ends when the cleanup succeeds at the next stop or restart of the program",

@@ -5,6 +5,7 @@ import type { Pause } from "../../election/pause.ts";
 import type { Role } from "../../api/status.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import type { JournalDetails } from "./journal.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 /** The message of a journal entry, and its details. */
 export interface Note {
@@ -73,7 +74,8 @@ export function commandNote(
   before: CommandState | undefined,
   { hasUnits = false } = {},
 ): Note | undefined {
-  const subject = hasUnits ? "the units are" : "the command is";
+  const words = programWords(hasUnits);
+  const subject = `the ${words.is}`;
   if (command.kind === before?.kind && isReady(command) === isReady(before)) return undefined;
   switch (command.kind) {
     case "idle":
@@ -99,9 +101,7 @@ export function commandNote(
     case "cooling-down": {
       const { coolDownMs, reason } = command;
       return {
-        message: hasUnits
-          ? "the units failed, and are cooling down"
-          : "the command failed, and is cooling down",
+        message: `the ${words.name} failed, and ${words.be} cooling down`,
         details: { reason, coolDownMs },
       };
     }

@@ -5,6 +5,7 @@ import type { Defect } from "../../election/fitness.ts";
 import type { CommandState } from "../../supervisor/command_state.ts";
 import type { HostCheckStatus } from "../../supervisor/health/host_check.ts";
 import type { Obstacle } from "../../supervisor/program.ts";
+import { programWords } from "../../supervisor/program_words.ts";
 
 export type DefectText = Required<Pick<Defect, "reason" | "advice">>;
 
@@ -156,7 +157,7 @@ function commandDefect(
   const failure = isElected && "reason" in state ? state.reason : undefined;
   // Each restart repeats the cleanup, so a leader first uses up its attempts.
   if (unfinished !== undefined && (failure || !isElected)) {
-    const reason = `its ${hasUnits ? "units" : "last command"} may still be active: ${unfinished}`;
+    const reason = `its ${programWords(hasUnits).last} may still be active: ${unfinished}`;
     return { level: "barred", cause: "command", reason };
   }
   if (!isElected && state.kind === "waiting") {
@@ -170,7 +171,7 @@ function commandDefect(
     level: "down",
     cause: "command",
     reason: isLeaseLate
-      ? `its ${hasUnits ? "units were" : "command was"} ${STOPPED_FOR_LEASE}`
+      ? `its ${programWords(hasUnits).was} ${STOPPED_FOR_LEASE}`
       : (hasUnits ? UNIT_REASONS : REASONS)[failure],
     isPending,
     needsCoolDown: true,
