@@ -10,6 +10,7 @@ import { requireRights } from "../hosts/units/rights.ts";
 import { ownProgram } from "../os/own_program.ts";
 import type { FlinkDaemon } from "./daemon.ts";
 import type { FlinkVerb } from "./local_control.ts";
+import { UNIT_FUNCTIONS, unitCall } from "../hosts/units/daemon_units.ts";
 
 /** What systemctl does instead if a unit runs the daemon. */
 const UNIT_VERBS: Partial<Record<FlinkVerb, string>> = {
@@ -39,23 +40,17 @@ export function flinkCommand(
   const direct = daemonCall(verb, { kind, host, instance }, installation);
   if (verb === "kill") return { host, command: direct };
   const unit = `masterd-flink-${kind}@${instance}.service`;
-  const hasUnit =
-    `[[ $(systemctl show --value --property WorkingDirectory ${unit} 2>/dev/null) -ef ${
-      quoted(homeDir)
-    } ]] && ` +
-    `{ systemctl --quiet is-enabled ${unit} || systemctl --quiet is-active ${unit}; }`;
-  const systemctl = `systemctl ${UNIT_VERBS[verb] ?? "restart"} ${unit}`;
-  const denial =
-    `[ERROR] No permission to control ${unit}: log in as root, or allow sudo systemctl without a password.`;
-  const warning = properties.length > 0 && verb.endsWith("start")
-    ? `echo '[WARN] -D and -z do not apply to ${unit}.' >&2; `
-    : "";
-  const withUnit = verb === "check"
-    ? `((EUID == 0)) || sudo -n -l ${systemctl} &>/dev/null || { echo ${
-      quoted(denial)
-    } >&2; false; }`
-    : `${warning}echo ${systemctl}; $( ((EUID == 0)) || echo sudo -n) ${systemctl}`;
-  return { host, command: `if ${hasUnit}; then ${withUnit}; else ${direct}; fi` };
+  const args = [UNIT_VERBS[verb] ?? "restart", unit];
+  if (properties.length > 0 && verb.endsWith("start")) {
+    args.push(`-D and -z do not apply to ${unit}.`);
+  }
+  const hasUnit = unitCall("is_in_use", [unit, homeDir]);
+  const withUnit = unitCall(verb === "check" ? "require_sudo_rule" : "control_unit", args);
+  return {
+    host,
+    precondition: UNIT_FUNCTIONS,
+    command: `if ${hasUnit}; then ${withUnit}; else ${direct}; fi`,
+  };
 }
 
 /** For the units on the hosts of these daemons. */

@@ -4,8 +4,8 @@ import { callHost } from "./host_calls.ts";
 import type { Operation } from "./installation.ts";
 import type { Restarter, RestartPlan } from "./rolling_restart.ts";
 import { type HostFailure, runShell } from "./ssh.ts";
-import { quoted } from "../base/text/shell_word.ts";
-import { checkRights, RIGHTS_FUNCTIONS } from "./units/rights.ts";
+import { checkRights } from "./units/rights.ts";
+import { unitScript } from "./units/daemon_units.ts";
 
 const PREFIX = "masterd-unit";
 
@@ -21,7 +21,7 @@ export class SystemdUnits {
       restart: async (daemon) => {
         const unit = this.#units.get(daemon);
         if (unit === undefined) return await scripts.restart(daemon);
-        const command = restartCommand(unit, operation.timeoutMs);
+        const command = unitScript("restart_unit", [unit, `${operation.timeoutMs / 1000}`]);
         return await callHost({ host: daemon.host, command }, operation);
       },
     };
@@ -36,7 +36,8 @@ export class SystemdUnits {
     const daemons = [...masters, ...workers, ...servers].filter((daemon) =>
       daemon.host.key === host.key
     );
-    const script = surveyScript(daemons.flatMap((daemon) => unitOf(daemon) ?? []), homeDir);
+    const units = daemons.flatMap((daemon) => unitOf(daemon) ?? []);
+    const script = unitScript("survey_units", [homeDir, ...units]);
     const { output, failure } = await runShell(host, script, operation);
     for (
       const [prefix, unit, state, enablement, access] of output.map((line) => line.split("\t"))
@@ -68,24 +69,4 @@ function unitOf(daemon: ConfiguredDaemon): string | undefined {
     case "server":
       return `masterd-zookeeper@${daemon.id}.service`;
   }
-}
-
-/** Prints a line for each unit of this installation. A unit with another directory belongs to another cluster. */
-function surveyScript(units: readonly string[], homeDir: string): string {
-  return RIGHTS_FUNCTIONS + [
-    'show() { systemctl show --value --property "$1" "$unit" 2>/dev/null; }',
-    'access() { may_control restart "$unit" && echo allowed; }',
-    `for unit in ${units.map(quoted).join(" ")}`,
-    `do [[ $(show WorkingDirectory) -ef ${quoted(homeDir)} ]] || continue`,
-    `printf '\\n${PREFIX}\\t%s\\t%s\\t%s\\t%s\\n' "$unit" "$(show ActiveState)" "$(show UnitFileState)" "$(access)"`,
-    "done",
-  ].join("; ");
-}
-
-function restartCommand(unit: string, timeoutMs: number): string {
-  const message = `[ERROR] ${unit} did not become ready: see journalctl -u ${unit}`;
-  return `timeout --foreground ${
-    timeoutMs / 1000
-  } $( ((EUID == 0)) || echo sudo -n) systemctl restart ${unit} || ` +
-    `{ echo ${quoted(message)} >&2; false; }`;
 }

@@ -6,14 +6,7 @@ import type { Host } from "../host.ts";
 import { inCluster, type Installation } from "../installation.ts";
 import { JAR_LIST, JARS_DIRECTORY } from "../../zookeeper_daemon/shipped_jars.ts";
 import { DEBIAN_ZOOKEEPER } from "../../zookeeper_daemon/server_choice.ts";
-
-const REFUSAL =
-  "[ERROR] That version has no install-units, so it cannot control the daemon units of " +
-  "this host. Run masterd stop-cluster, masterd stop-zookeeper-quorum if ZooKeeper has units, " +
-  "masterd remove-units and masterd start-cluster; then repeat this command.";
-
-const PROGRAM_REFUSAL = "[ERROR] That version cannot run masterd.jobmanager.units. " +
-  "Replace the key with a command, and run masterd deploy-cluster and masterd rolling-restart first.";
+import { unitScript } from "./daemon_units.ts";
 
 /**
  * A step of a deployment that fails if install-units has written units for the installation, and the version in
@@ -21,19 +14,9 @@ const PROGRAM_REFUSAL = "[ERROR] That version cannot run masterd.jobmanager.unit
  */
 export function requireUnitSupport(directory: string): string {
   const [system, user] = [unitDirectory("system", {}), `~${unitDirectory("user", {})}`];
-  return `for unit in {${system},${user}}/masterd*.service; do
-  grep -qs ${quoted(`^${HEADER}`)} "$unit" || continue
-  owner=$(sed -n 's/%%/%/g; s/^WorkingDirectory=//p' "$unit")
-  [[ $owner -ef $home ]] || continue
-  if grep -qsxF "Before=\${unit##*/}" ${system}/*.d/${DROP_IN} &&
-    [[ $(${quoted(directory)}/masterd init --help) != *"--unit "* ]]; then
-    echo ${quoted(PROGRAM_REFUSAL)} >&2
-    exit 1
-  fi
-  ${quoted(directory)}/masterd install-units --help &>/dev/null && continue
-  echo ${quoted(REFUSAL)} >&2
-  exit 1
-done`;
+  const args = [`${directory}/masterd`, HEADER, DROP_IN, system];
+  // The shell of the host expands the last two arguments.
+  return `${unitScript("require_unit_support", args)} ${user} "$home" || exit 1`;
 }
 
 export const FENCE_REFUSAL = "That version would take over without fencing. Remove " +

@@ -4,17 +4,12 @@
  * @module
  */
 import { EXIT_FAILED } from "../../base/exit_codes.ts";
-import { quoted } from "../../base/text/shell_word.ts";
-import { withoutComments } from "../../supervisor/launch/shell.ts";
 import { OperationError } from "../errors.ts";
 import { distinctHosts, type Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import type { Operation } from "../installation.ts";
 import { type HostFailure, runShell, type ShellResult } from "../ssh.ts";
-import script from "./rights.sh" with { type: "text" };
-
-/** Defines the shell function `may_control VERB UNIT`. */
-export const RIGHTS_FUNCTIONS: string = withoutComments(script);
+import { unitScript } from "./daemon_units.ts";
 
 const DENIED = "masterd-denied ";
 /** The word in the name of a unit, for the daemons of masterd and of Flink. */
@@ -64,8 +59,8 @@ async function askForRights(
   const { homeDir, confDir } = operation.installation;
   const patterns = daemons.filter((daemon) => daemon.host.key === host.key)
     .map(({ kind }) => `masterd*-${UNIT_WORDS[kind]}[-@.]*`);
-  const args = [verb, homeDir, confDir, ...new Set(patterns)].map(quoted).join(" ");
-  const result = await runShell(host, `${RIGHTS_FUNCTIONS}denied_calls ${args}`, operation);
+  const script = unitScript("denied_calls", [verb, homeDir, confDir, ...new Set(patterns)]);
+  const result = await runShell(host, script, operation);
   const call = result.output.find((line) => line.startsWith(DENIED))?.slice(DENIED.length);
   return {
     ...result,

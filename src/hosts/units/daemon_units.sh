@@ -1,0 +1,94 @@
+#!/bin/bash
+# Shell functions that find and control the daemon units of a host. They need no masterd there, which may be older.
+
+may_control() { # VERB UNIT
+  ((EUID != 0)) || return 0
+  # If any rule needs no password, -l also succeeds for the commands that need one.
+  sudo -n -l systemctl "$1" "$2" &&
+    { sudo -n -l | grep 'NOPASSWD:.*systemctl' || sudo -n systemctl --version || sudo -n -v; }
+} &>/dev/null
+
+unit_property() { # UNIT NAME
+  systemctl show --value --property "$2" "$1" 2>/dev/null
+}
+
+# A unit with another directory belongs to another installation.
+runs_in() { # UNIT HOME_DIR
+  [[ $(unit_property "$1" WorkingDirectory) -ef $2 ]]
+}
+
+belongs_to() { # UNIT HOME_DIR CONF_DIR
+  local pattern='(^| )MASTERD_CONF_DIR=([^ ]+)'
+  runs_in "$1" "$2" && [[ ! $(unit_property "$1" Environment) =~ $pattern || ${BASH_REMATCH[2]} -ef $3 ]]
+}
+
+# Prints the calls of systemctl that a stop or restart of the running units needs, but this user may not make.
+denied_calls() { # stop|restart HOME_DIR CONF_DIR PATTERN...
+  local unit verb verbs
+  ((EUID != 0)) || return 0
+  for unit in $(systemctl list-units --plain --full --no-legend --state=active,activating,reloading "${@:4}" | cut -d ' ' -f 1); do
+    belongs_to "$unit" "$2" "$3" || continue
+    verbs=("$1")
+    # The scripts restart the units of install-units in two steps.
+    [[ $1 == stop || ! $unit =~ -[0-9]+\.service$ ]] || verbs=(stop start)
+    for verb in "${verbs[@]}"; do
+      may_control "$verb" "$unit" || printf '\nmasterd-denied systemctl %s %s\n' "$verb" "$unit"
+    done
+  done
+} 2>/dev/null
+
+# Prints a line for each of the units that belongs to this installation.
+survey_units() { # HOME_DIR UNIT...
+  local unit
+  for unit in "${@:2}"; do
+    runs_in "$unit" "$1" || continue
+    printf '\nmasterd-unit\t%s\t%s\t%s\t%s\n' "$unit" "$(unit_property "$unit" ActiveState)" \
+      "$(unit_property "$unit" UnitFileState)" "$(may_control restart "$unit" && echo allowed)"
+  done
+}
+
+is_in_use() { # UNIT HOME_DIR
+  runs_in "$1" "$2" && { systemctl --quiet is-enabled "$1" || systemctl --quiet is-active "$1"; }
+}
+
+unit_error() { # TEXT...
+  echo "[ERROR] $*" >&2
+  return 1
+}
+
+require_sudo_rule() { # VERB UNIT
+  ((EUID == 0)) || sudo -n -l systemctl "$1" "$2" &>/dev/null ||
+    unit_error "No permission to control $2: log in as root, or allow sudo systemctl without a password."
+}
+
+# A rule for sudo may allow only systemctl, so the wrapper runs outside of it.
+systemctl_as_root() { # VERB UNIT [WRAPPER...]
+  if ((EUID == 0)); then "${@:3}" systemctl "$1" "$2"; else "${@:3}" sudo -n systemctl "$1" "$2"; fi
+}
+
+control_unit() { # VERB UNIT [WARNING]
+  [[ -z ${3:-} ]] || echo "[WARN] $3" >&2
+  echo "systemctl $1 $2"
+  systemctl_as_root "$1" "$2"
+}
+
+restart_unit() { # UNIT SECONDS
+  systemctl_as_root restart "$1" timeout --foreground "$2" || unit_error "$1 did not become ready: see journalctl -u $1"
+}
+
+# Reads the files instead of calling runs_in, which sees only the system's manager.
+require_unit_support() { # PROGRAM HEADER DROP_IN SYSTEM_DIR USER_DIR HOME_DIR
+  local file
+  for file in {"$4","$5"}/masterd*.service; do
+    grep -qs "^$2" "$file" || continue
+    [[ $(sed -n 's/%%/%/g; s/^WorkingDirectory=//p' "$file") -ef $6 ]] || continue
+    if grep -qsxF "Before=${file##*/}" "$4"/*.d/"$3" && [[ $("$1" init --help) != *"--unit "* ]]; then
+      unit_error "That version cannot run masterd.jobmanager.units. Replace the key with a command," \
+        "and run masterd deploy-cluster and masterd rolling-restart first." || return
+    fi
+    "$1" install-units --help &>/dev/null ||
+      unit_error "That version has no install-units, so it cannot control the daemon units of this host." \
+        "Run masterd stop-cluster, masterd stop-zookeeper-quorum if ZooKeeper has units," \
+        "masterd remove-units and masterd start-cluster; then repeat this command." || return
+  done
+}
