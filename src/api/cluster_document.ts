@@ -2,8 +2,9 @@ import type { BoundedLeadership } from "../election/history_gaps.ts";
 import type { Maintenance } from "../election/maintenance.ts";
 import type { Pause } from "../election/pause.ts";
 import { type UnitStatus, type UnitStep } from "../supervisor/units/unit_status.ts";
-import type { CommandStatus, WorkerStatus } from "./status.ts";
+import type { WorkerStatus } from "./status.ts";
 import type { StateStatus } from "../state/status.ts";
+import type { CommandStatus } from "../supervisor/command_status.ts";
 
 /** The answer of `/api/v1/cluster`, and the event `cluster`; the same from every master. */
 export interface ClusterDocument {

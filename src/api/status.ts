@@ -13,6 +13,7 @@ import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import type { ConfigurationReport, UnappliedChange } from "./configuration_report.ts";
 import type { DrbdStatus } from "../supervisor/drbd/status.ts";
 import type { AwaitedClaim, FencingStatus } from "../supervisor/fencing/status.ts";
+import type { OwnCommandStatus } from "../supervisor/command_status.ts";
 
 export type Role = "starting" | "standby" | "leader" | "stopping";
 
@@ -50,7 +51,7 @@ export interface NodeStatus extends UnsavedChanges, UnitReport {
   /** The workers registered here; only a leader has any. */
   workers: readonly WorkerStatus[];
   /** The state of the leader's command; null if none is configured. */
-  command: CommandStatus | null;
+  command: OwnCommandStatus | null;
   /** The file name of the command's program; its arguments may contain secrets. */
   program?: string;
   checkPort?: CheckPort;
@@ -174,22 +175,6 @@ export interface LeaderStatus {
   leaseLeftMs: number | null;
   /** `host:port` of the leader's program; absent if it publishes none. */
   serviceAddress?: string;
-}
-
-/** The state of the leader's command, and its details. */
-export interface CommandStatus {
-  kind:
-    | "idle"
-    | "starting"
-    | "running"
-    | "standby"
-    | "stopping"
-    | "waiting"
-    | "cooling-down"
-    | "stopped";
-  /** Resident memory of its processes; absent until it is measured. */
-  memoryBytes?: number;
-  [detail: string]: unknown;
 }
 
 /** The state of the connection to ZooKeeper, and its details. */

@@ -9,7 +9,6 @@ import type {
 } from "../api/cluster_document.ts";
 import { type BoundedLeadership, withGapBounds } from "../election/history_gaps.ts";
 import { serviceOf } from "../election/leadership.ts";
-import type { CommandStatus } from "../api/status.ts";
 import { findMaintenance } from "../election/maintenance.ts";
 import { diagnose, type Finding, ungrouped } from "./rules/diagnosis.ts";
 import { startingMaster } from "./rules/election_rules.ts";
@@ -57,7 +56,7 @@ export function clusterDocument(
     workersCount: leader?.workersCount ?? null,
     state: leader?.state ?? null,
     // A newer leader may report a state of its command that this version does not know.
-    command: (leader?.command ?? null) as CommandStatus | null,
+    command: leader?.command ?? null,
     ...(leader?.program && { program: leader.program }),
     ...(leader?.units && { units: leader.units }),
     ...(leader?.virtualIps && { virtualIps: leader.virtualIps }),

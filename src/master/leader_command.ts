@@ -45,6 +45,7 @@ import { CommandSessions, type CommandSessionsOptions } from "./command_sessions
 import { PlannedStop } from "./planned_stop.ts";
 import { type CommandReport, isCommandReady } from "./policy/defects.ts";
 import { limitStops } from "./unreachable_stop.ts";
+import type { CommandStatus } from "../supervisor/command_status.ts";
 
 export interface LeaderCommandOptions extends CommandSessionsOptions {
   command: JobmanagerCommand;
@@ -137,7 +138,10 @@ export class LeaderCommand implements AsyncDisposable {
   }
 
   /** The state, as the HTTP API shows it. */
-  get status(): (CommandState | { kind: "stopped" }) & Partial<Protection> & { blocksMove?: true } {
+  get status():
+    & (CommandState | { kind: "stopped" })
+    & Partial<Protection>
+    & Pick<CommandStatus, "blocksMove"> {
     const isStopped = this.switch.isStopped && this.state.value.kind === "idle";
     return {
       ...isStopped ? { kind: "stopped" } : this.#coolDown ?? this.state.value,

@@ -11,7 +11,7 @@ import {
 import type { LeaderStatus, NodeStatus, WorkerStatus } from "../api/status.ts";
 import type { StateAccess, StateStatus, UnsavedChanges } from "../state/status.ts";
 import { monotonicNow } from "../base/clock.ts";
-import type { CommandState } from "../supervisor/command_state.ts";
+import type { OwnCommandStatus } from "../supervisor/command_status.ts";
 import { CLOCK_WARNING_MS } from "../diagnosis/rules/clock_rules.ts";
 import type { UnitReport } from "../supervisor/units/unit_status.ts";
 import { type Phase, roleName } from "./role.ts";
@@ -26,7 +26,7 @@ export interface NodeFacts extends LeaderAddress {
   connection: ConnectionState;
   workers: WorkerStatus[];
   /** The state of the leader's command, if one is configured. */
-  command?: CommandState | { kind: "stopped" };
+  command?: OwnCommandStatus;
   program?: string;
   unitReport?: UnitReport;
   drbd?: NodeStatus["drbd"];

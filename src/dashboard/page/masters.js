@@ -4,7 +4,7 @@ import { renderLease } from "./lease_bar.js";
 import { mark } from "./mark.js";
 import { addressText, masterUrl, numberText, secondsText, timeText } from "./format.js";
 /** @import { ClusterLeader, ClusterMaster, LeaseStatus } from "../../api/cluster_document.ts" */
-/** @import { CommandStatus } from "../../api/status.ts" */
+/** @import { CommandStatus } from "../../supervisor/command_status.ts" */
 /** @import { Cluster, Received } from "./types.ts" */
 
 /**

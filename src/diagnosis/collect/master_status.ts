@@ -26,6 +26,7 @@ import { DEFECT_CODES } from "../../election/fitness.ts";
 import { UNIT_PROBLEMS, UNIT_STATES, type UnitReport } from "../../supervisor/units/unit_status.ts";
 import { DrbdStatus } from "../../supervisor/drbd/status.ts";
 import { AwaitedClaim, FencingStatus } from "../../supervisor/fencing/status.ts";
+import { CommandStatus, MAX_REMEDY } from "../../supervisor/command_status.ts";
 
 type OwnFields = Pick<
   NodeStatus,
@@ -48,15 +49,7 @@ export interface MasterStatus
   workers: readonly WorkerStatus[];
   workersCount: number;
   /** Null if no command is configured; undefined if the master does not report it. */
-  command: MasterCommand | null | undefined;
-}
-
-/** The leader's command as the guard's supervisor reports it. */
-export interface MasterCommand {
-  kind: string;
-  /** Resident memory of its processes. */
-  memoryBytes?: number;
-  [detail: string]: unknown;
+  command: CommandStatus | null | undefined;
 }
 
 /** This master's own status in the type that is used for other masters. */
@@ -110,9 +103,6 @@ const MAX_BROKEN = 100;
 const MAX_DETAILS = 20;
 /** Enough for a path, the error and the remedy. */
 const MAX_PROBLEM = 500;
-/** The details of a command that can list the users of a disk, and end with a remedy. */
-const WITH_REMEDY = ["unfinished", "kept"];
-const MAX_REMEDY = 2000;
 
 const Problem = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM)));
 const OrUnknown = v.fallback(Printable, "unknown");
@@ -203,7 +193,7 @@ const Status = v.object({
   leader: orNull(Leader),
   connection: v.fallback(Connection, { kind: "unknown" }),
   workers: List,
-  command: v.optional(v.unknown()),
+  command: orAbsent(v.nullable(CommandStatus)),
   program: orAbsent(Printable),
   checkPort: orAbsent(
     v.object({
@@ -288,37 +278,14 @@ export function parseMasterStatus(
 ): MasterStatus | undefined {
   const status = tryParse(Status, document);
   if (status === undefined) return undefined;
-  const { workers, command, state } = status;
+  const { workers, state } = status;
   return withReasonCodes({
     ...status,
     workers: workers.slice(0, maxWorkers).map((worker) => v.parse(Worker, fields(worker))),
     workersCount: workers.length,
-    command: command === null ? null : parseCommand(fields(command)),
+    command: status.command,
     state: state && { ...state, brokenCount: state.brokenCount ?? state.broken.length },
   });
-}
-
-function parseCommand(command: Record<string, unknown>): MasterCommand | undefined {
-  const { kind, memoryBytes, ...details } = command;
-  if (typeof kind !== "string") return undefined;
-  return {
-    kind: shortText(kind),
-    ...plainDetails(details, 2),
-    ...(v.is(Finite, memoryBytes) ? { memoryBytes } : {}),
-  };
-}
-
-/** Limits an object to what can be displayed: few fields, short texts, no deep nesting. */
-function plainDetails(details: Record<string, unknown>, depth: number): Record<string, unknown> {
-  const plain: Record<string, unknown> = {};
-  for (const [name, value] of Object.entries(details).slice(0, MAX_DETAILS)) {
-    if (!/^[A-Za-z]{1,40}$/.test(name)) continue;
-    if (typeof value === "string") {
-      plain[name] = shortText(value, WITH_REMEDY.includes(name) ? MAX_REMEDY : undefined);
-    } else if (value === null || typeof value !== "object") plain[name] = value;
-    else if (depth > 1) plain[name] = plainDetails(fields(value), depth - 1);
-  }
-  return plain;
 }
 
 /**

@@ -1,27 +1,19 @@
-import { fields } from "../../base/json_document.ts";
 import type { MasterStatus } from "../collect/master_status.ts";
 import { counted } from "../../base/text/phrases.ts";
 import { answering, type ClusterSnapshot } from "../snapshot.ts";
 import { type UnitReport, type UnitStep } from "../../supervisor/units/unit_status.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { programWords } from "../../supervisor/program_words.ts";
+import type { CommandStatus } from "../../supervisor/command_status.ts";
 
 /** The part of the leader's command status that findings use. */
-export interface CommandCondition {
-  /** `running`, `waiting`, `cooling-down`, …. */
-  kind: string;
-  /** How often it was restarted during this leadership. */
-  restarts?: number;
+export interface CommandCondition extends
+  Pick<
+    CommandStatus,
+    "kind" | "restarts" | "reason" | "isReady" | "checkError" | "readyTimeoutMs"
+  > {
   /** How it ended: `exit code 1`. */
   lastEnd?: string;
-  /** Why the master gave up, or would if another could lead. */
-  reason?: string;
-  /** Undefined unless it is running. */
-  isReady?: boolean;
-  /** Why its last check has failed. */
-  checkError?: string;
-  /** The limit of a start that has used half of it. */
-  readyTimeoutMs?: number;
 }
 
 /** The end of a command that did not fail by itself. */
@@ -33,15 +25,15 @@ export function commandOf(
 ): CommandCondition | null | undefined {
   if (command === null || command === undefined) return command;
   const { kind, restarts, lastEnd, reason, isReady, checkError, readyTimeoutMs } = command;
-  const end = endText(fields(lastEnd));
+  const end = endText(lastEnd);
   return {
     kind,
-    ...(typeof restarts === "number" ? { restarts } : {}),
-    ...(end === undefined ? {} : { lastEnd: end }),
-    ...(typeof reason === "string" ? { reason } : {}),
-    ...(typeof isReady === "boolean" ? { isReady } : {}),
-    ...(typeof checkError === "string" ? { checkError } : {}),
-    ...(typeof readyTimeoutMs === "number" ? { readyTimeoutMs } : {}),
+    ...restarts !== undefined && { restarts },
+    ...end !== undefined && { lastEnd: end },
+    ...reason !== undefined && { reason },
+    ...isReady !== undefined && { isReady },
+    ...checkError !== undefined && { checkError },
+    ...readyTimeoutMs !== undefined && { readyTimeoutMs },
   };
 }
 
@@ -93,7 +85,7 @@ export const RAISE_READY_TIMEOUT = "If the program needs longer to start, raise 
 export function commandAdvice({ name, status }: { name: string; status: MasterStatus }): string {
   if (hasLostCommand(status)) return SPELLING_ADVICE;
   const { reason } = commandOf(status) ?? {};
-  if (fields(status.command?.lastEnd).cause === "deadline") {
+  if (status.command?.lastEnd?.cause === "deadline") {
     return "Check that this master reaches ZooKeeper, and that ZooKeeper writes fast enough (masterd quorum-status)";
   }
   const advice = reason === "not-ready"
@@ -142,10 +134,11 @@ export function commandLog(master: string, { units, unitStep }: UnitReport = {})
   return `the end of the command's log on that host (…-${port}-command.log in the log directory)`;
 }
 
-function endText({ cause, code, signal, error }: Record<string, unknown>): string | undefined {
+function endText(
+  { cause, code = null, signal = null, error }: CommandStatus["lastEnd"] = {},
+): string | undefined {
   if (cause === "deadline") return STOPPED_FOR_LEASE;
-  if (typeof error === "string") return error;
-  if (typeof signal === "string") return `killed by ${signal}`;
-  if (typeof code === "number") return `exit code ${code}`;
-  return typeof cause === "string" ? cause : undefined;
+  if (error !== undefined) return error;
+  if (signal !== null) return `killed by ${signal}`;
+  return code === null ? cause : `exit code ${code}`;
 }

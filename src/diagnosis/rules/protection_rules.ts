@@ -112,7 +112,7 @@ function blockedMove(snapshot: ClusterSnapshot): string | undefined {
 
 function reasons(snapshot: ClusterSnapshot, field: "unfinished" | "kept" | "untracked"): string[] {
   return answering(snapshot).flatMap(({ name, status: { command } }) =>
-    typeof command?.[field] === "string" ? [`${name} (${command[field]})`] : []
+    command?.[field] !== undefined ? [`${name} (${command[field]})`] : []
   );
 }
 

@@ -1,15 +1,10 @@
-import {
-  type CommandStatus,
-  type ConnectionStatus,
-  isReady,
-  type NodeStatus,
-  type Role,
-} from "../../api/status.ts";
+import { type ConnectionStatus, isReady, type NodeStatus, type Role } from "../../api/status.ts";
 import type { StateStatus } from "../../state/status.ts";
 import { isInSync } from "../../supervisor/drbd/rule.ts";
 import { HOST_CHECK_KINDS } from "../../supervisor/health/host_check.ts";
 import { UNIT_STATES } from "../../supervisor/units/unit_status.ts";
 import type { Reading } from "./gauges.ts";
+import type { OwnCommandStatus } from "../../supervisor/command_status.ts";
 
 const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];
 const CONNECTIONS: readonly ConnectionStatus["kind"][] = [
@@ -19,7 +14,7 @@ const CONNECTIONS: readonly ConnectionStatus["kind"][] = [
   "suspended",
   "lost",
 ];
-const COMMANDS: readonly CommandStatus["kind"][] = [
+const COMMANDS: readonly OwnCommandStatus["kind"][] = [
   "idle",
   "starting",
   "running",

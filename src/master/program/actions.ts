@@ -226,7 +226,7 @@ async function startResult(
   if (state.kind !== "waiting" && state.kind !== "cooling-down") {
     return failed("was interrupted, for example by a failover; see `masterd status`");
   }
-  const failure = commandFailure(commandOf({ command: { ...state } })!);
+  const failure = commandFailure(commandOf({ command: state })!);
   return failed(
     `the program fails (${failure}); read ${commandLog("", command.program.report)}`,
   );

@@ -94,9 +94,25 @@ Deno.test("parseMasterStatus() limits what a command and a state report", () => 
   const status = parseMasterStatus({ ...DOCUMENT, state, command: { ...deep, ...details } })!;
   assert.ok(Object.keys(status.command!).length <= 21);
   assert.deepEqual(status.command!.lastEnd, { code: 1 });
-  assert.equal(status.command!["<script>"], undefined);
+  assert.ok(!("<script>" in status.command!));
   assert.deepEqual([status.state!.broken.length, status.state!.brokenCount], [100, 100]);
   assert.equal(status.state!.lastError!.length, 255);
+});
+
+Deno.test("parseMasterStatus() passes on the command of a newer version, without invalid fields", () => {
+  const shown = (command: unknown) =>
+    JSON.stringify(parseMasterStatus({ ...DOCUMENT, command })!.command);
+  const newer = {
+    kind: "hibernating",
+    depth: 3,
+    lastEnd: { core: true, signal: null, cause: "out-of-memory" },
+    reason: "too-large",
+    kept: "k".repeat(1000),
+    pid: 8,
+  };
+  assert.equal(shown(newer), JSON.stringify(newer));
+  assert.equal(shown({ ...newer, restarts: "many", isReady: 1 }), JSON.stringify(newer));
+  assert.equal(shown(null), "null");
 });
 
 Deno.test("requestStatus() sends no request to an invalid host name", async () => {

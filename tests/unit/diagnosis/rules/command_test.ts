@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
 import { commandOf } from "../../../../src/diagnosis/rules/command.ts";
+import { tryParse } from "../../../../src/base/schema.ts";
+import { CommandStatus } from "../../../../src/supervisor/command_status.ts";
 
 Deno.test("commandOf() describes how a command ended", () => {
   const ends: [unknown, string | undefined][] = [
@@ -12,7 +14,8 @@ Deno.test("commandOf() describes how a command ended", () => {
     [7, undefined],
   ];
   for (const [lastEnd, text] of ends) {
-    assert.equal(commandOf({ command: { kind: "waiting", lastEnd } })?.lastEnd, text);
+    const command = tryParse(CommandStatus, { kind: "waiting", lastEnd });
+    assert.equal(commandOf({ command })?.lastEnd, text);
   }
   assert.equal(commandOf({ command: null }), null);
   assert.equal(commandOf({ command: undefined }), undefined);
