@@ -3,41 +3,13 @@ import { abandonAfter } from "../../base/async/abortable.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { WebClient, type WebPort } from "../../api/client/web_client.ts";
 import { fields } from "../../base/json_document.ts";
-import { MAX_ADDRESSES } from "../../net/virtual_ip.ts";
-import type { NodeStatus, Role, WorkerStatus } from "../../api/status.ts";
-import { HOST_CONDITIONS, HOST_RESOURCES } from "../../api/status.ts";
-import { STANDBY_FILES_KINDS } from "../../state/status.ts";
-import {
-  Amount,
-  Digits,
-  Finite,
-  Flag,
-  Integer,
-  orAbsent,
-  orNull,
-  Port,
-  Printable,
-  tryParse,
-  validItems,
-} from "../../base/schema.ts";
-import { shortText } from "../../base/text/printable.ts";
-import { ConfigurationReport, WorkerChanges } from "../../api/configuration_report.ts";
-import { DEFECT_CODES } from "../../election/fitness.ts";
-import { UNIT_PROBLEMS, UNIT_STATES, type UnitReport } from "../../supervisor/units/unit_status.ts";
-import { DrbdStatus } from "../../supervisor/drbd/status.ts";
-import { AwaitedClaim, FencingStatus } from "../../supervisor/fencing/status.ts";
-import { CommandStatus, MAX_REMEDY } from "../../supervisor/command_status.ts";
+import type { NodeStatus, WorkerStatus } from "../../api/status.ts";
+import { tryParse } from "../../base/schema.ts";
+import type { UnitReport } from "../../supervisor/units/unit_status.ts";
+import type { CommandStatus } from "../../supervisor/command_status.ts";
+import { Status, Worker } from "../../api/status_schema.ts";
 
-type OwnFields = Pick<
-  NodeStatus,
-  | "leader"
-  | "state"
-  | keyof UnitReport
-  | "virtualIps"
-  | "missingVirtualIps"
-  | "virtualIpConflicts"
-  | "hostProblems"
->;
+type OwnFields = Pick<NodeStatus, "state" | keyof UnitReport>;
 
 /**
  * The response of `/api/v1/status`. The sender may run another version or be another program, so all texts
@@ -96,180 +68,8 @@ export async function requestStatus(
   return { httpStatus, status: parseMasterStatus(body, limits) };
 }
 
-const ROLES: readonly Role[] = ["starting", "standby", "leader", "stopping"];
 /** Twice as many as a leader accepts. */
 const MAX_WORKERS = 20_000;
-const MAX_BROKEN = 100;
-const MAX_DETAILS = 20;
-/** Enough for a path, the error and the remedy. */
-const MAX_PROBLEM = 500;
-
-const Problem = v.pipe(v.string(), v.transform((text) => shortText(text, MAX_PROBLEM)));
-const OrUnknown = v.fallback(Printable, "unknown");
-const OrMark = v.fallback(Printable, "?");
-const OrZero = v.fallback(Amount, 0);
-const List = v.custom<unknown[]>(Array.isArray);
-
-const Node = v.object({
-  host: Printable,
-  webuiPort: Port,
-  rpcPort: orNull(Port),
-  pid: Integer,
-  version: OrUnknown,
-  startedAt: OrUnknown,
-  now: orNull(Printable),
-  clockStepMs: orNull(Finite),
-});
-const Leader = v.object({
-  address: Printable,
-  leaderSessionId: Printable,
-  epoch: orNull(Digits),
-  own: Flag,
-  leaseLeftMs: orNull(Finite),
-  serviceAddress: orAbsent(Printable),
-});
-/** To ZooKeeper: `connected`, `suspended`, …; `none` if ZooKeeper is not used. */
-const Connection = v.object({
-  kind: OrUnknown,
-  sessionId: orAbsent(Printable),
-  lastZxid: orAbsent(v.pipe(v.string(), v.regex(/^0x[0-9a-f]{1,16}$/))),
-  sessionTimeoutMs: orAbsent(Finite),
-  lastError: orAbsent(Printable),
-});
-const Worker = v.object({
-  workerId: OrUnknown,
-  host: OrUnknown,
-  address: orAbsent(Printable),
-  pid: OrZero,
-  millisecondsSinceHeartbeat: OrZero,
-  unapplied: orAbsent(WorkerChanges),
-});
-const Broken = v.fallback(v.object({ name: OrMark, problem: OrMark }), { name: "?", problem: "?" });
-const State = v.object({
-  kind: v.picklist(["recovering", "healthy", "degraded"]),
-  entries: orNull(Amount),
-  broken: v.fallback(validItems(Broken, MAX_BROKEN), () => []),
-  brokenCount: orNull(Amount),
-  lastError: orAbsent(Printable),
-  files: orAbsent(
-    v.object({
-      count: OrZero,
-      bytes: OrZero,
-      saveAgeMs: OrZero,
-      limitPercent: orAbsent(Finite),
-      isFailing: orAbsent(v.boolean()),
-    }),
-  ),
-});
-const StateAccess = v.object({
-  kind: v.picklist(["readable", "unreadable"]),
-  isNeeded: Flag,
-  problem: orAbsent(Problem),
-  files: orAbsent(v.object({ kind: v.picklist(STANDBY_FILES_KINDS), problem: Problem })),
-});
-const Failsafe = v.object({
-  kind: v.picklist(["ready", "active", "off", "forced"]),
-  members: v.fallback(validItems(Printable, MAX_DETAILS), () => []),
-  problem: orAbsent(Problem),
-  code: orAbsent(v.literal("unsupported")),
-});
-const HostProblem = v.object({
-  resource: v.picklist(HOST_RESOURCES),
-  name: Printable,
-  condition: v.picklist(HOST_CONDITIONS),
-  detail: Printable,
-});
-const HeldDisk = v.object({ unit: Printable, device: Printable });
-const UnitProblem = v.object({
-  kind: v.picklist(UNIT_PROBLEMS),
-  unit: Printable,
-  detail: v.pipe(v.string(), v.transform((text) => shortText(text, MAX_REMEDY))),
-});
-const Status = v.object({
-  node: Node,
-  clusterId: Printable,
-  configuration: orAbsent(ConfigurationReport),
-  role: v.pipe(v.string(), v.transform((role) => ROLES.find((known) => known === role))),
-  leader: orNull(Leader),
-  connection: v.fallback(Connection, { kind: "unknown" }),
-  workers: List,
-  command: orAbsent(v.nullable(CommandStatus)),
-  program: orAbsent(Printable),
-  checkPort: orAbsent(
-    v.object({
-      port: Port,
-      network: Printable,
-      isOfProgram: orAbsent(v.boolean()),
-      stranger: orAbsent(Printable),
-    }),
-  ),
-  units: orAbsent(
-    validItems(v.object({ name: Printable, state: v.picklist(UNIT_STATES) }), MAX_DETAILS),
-  ),
-  unitStep: orAbsent(
-    v.object({ unit: Printable, kind: v.picklist(["starting", "stopping"]), forMs: Amount }),
-  ),
-  unitProblems: orAbsent(validItems(UnitProblem, MAX_DETAILS)),
-  heldDisks: orAbsent(validItems(HeldDisk, MAX_DETAILS)),
-  awaitedDisks: orAbsent(
-    validItems(v.object({ ...HeldDisk.entries, master: Printable }), MAX_DETAILS),
-  ),
-  drbd: orAbsent(DrbdStatus),
-  awaitedClaim: orAbsent(AwaitedClaim),
-  fencing: orAbsent(FencingStatus),
-  virtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
-  missingVirtualIps: orAbsent(validItems(OrMark, MAX_ADDRESSES)),
-  lastService: orAbsent(v.object({ epoch: Digits, until: Printable, own: Flag })),
-  hidesProcesses: orAbsent(v.boolean()),
-  execChecks: orAbsent(v.object({ ready: Flag, host: Flag })),
-  possibleLeader: orAbsent(Printable),
-  refusesTakeover: orAbsent(v.boolean()),
-  oldClockStepMs: orAbsent(Finite),
-  state: orNull(State),
-  stateAccess: orAbsent(StateAccess),
-  virtualIpProblem: orAbsent(Problem),
-  virtualIpConflicts: orAbsent(
-    validItems(v.object({ address: Printable, mac: Printable }), MAX_DETAILS),
-  ),
-  cannotLead: orAbsent(Problem),
-  cannotLeadAdvice: orAbsent(Problem),
-  hostProblems: orAbsent(validItems(HostProblem, MAX_DETAILS)),
-  notifyProblem: orAbsent(Problem),
-  validationProblem: orAbsent(Problem),
-  droppedLogLines: orAbsent(Amount),
-  unconfirmedLeader: orAbsent(
-    v.object({ leader: Printable, members: validItems(Printable, MAX_DETAILS) }),
-  ),
-  lacksPriority: orAbsent(v.boolean()),
-  isUnlocked: orAbsent(v.boolean()),
-  unsavedFiles: orAbsent(v.object({ base: orAbsent(Printable), writer: Printable, epoch: Digits })),
-  filesLeftBehind: orAbsent(validItems(Problem, MAX_DETAILS)),
-  hasOutdatedUnit: orAbsent(v.boolean()),
-  unitMismatch: orAbsent(
-    v.object({ problems: validItems(Problem, MAX_DETAILS), isUserUnit: Flag }),
-  ),
-  startsAtBoot: orAbsent(v.boolean()),
-  rejectedWorkers: orAbsent(Finite),
-  advisedHeartbeatIntervalMs: orAbsent(Finite),
-  priority: orAbsent(Amount),
-  isElected: orAbsent(v.boolean()),
-  isStandbyStarting: orAbsent(v.boolean()),
-  fitness: orAbsent(
-    v.object({
-      kind: Printable,
-      level: orAbsent(Printable),
-      code: orAbsent(v.picklist(DEFECT_CODES)),
-      awaits: orAbsent(Printable),
-      reason: orAbsent(Problem),
-    }),
-  ),
-  moves: orAbsent(
-    v.object({ count: Amount, reason: orAbsent(Problem), nextInMs: orAbsent(Amount) }),
-  ),
-  failback: orAbsent(v.object({ to: Printable, inMs: v.nullable(Amount) })),
-  hostCheck: orAbsent(v.object({ kind: Printable, error: orAbsent(Problem) })),
-  failsafe: orAbsent(Failsafe),
-});
 
 /** Parses the response of any version; undefined if it is not from a master. */
 export function parseMasterStatus(
