@@ -12,7 +12,7 @@ export const EXIT_CODES: readonly (readonly [code: number, meaning: string])[] =
   [71, "Processes of a command cannot be killed."],
   [74, "The storage is full, read-only or failed."],
   [75, "Temporary failure, for example a timeout or no leader. Check the result and try again."],
-  [77, "A token is missing or invalid."],
+  [77, "A missing or invalid token, an unreadable key of ZooKeeper, or the wrong user."],
   [78, "Invalid configuration. Each error is reported with file and line."],
   [124, "A host did not respond in time."],
   [127, "A program is missing, for example masterd on another host."],
