@@ -12,6 +12,8 @@ export function findingEntry(name: string): string | undefined {
   const text = section.slice(heading.length).replace(
     /\[([^\]]+)\]\(\.\.\/([^)]+)\)/g,
     "$1 (docs/$2)",
-  );
+  )
+    // The top of the page explains this term, but an entry is served alone.
+    .replace("[Tolerated](#findings)", "Tolerated: it does not block operations");
   return `${name}\n${text.trimEnd()}\n`;
 }

@@ -121,7 +121,7 @@ paths:
       operationId: switchover
       summary: Transfers leadership to another master
       description: |
-        Requires a token with the role `operate` (`masterd.token-file`). Takes as long as the leader's command needs to stop and the next one needs to
+        Takes as long as the leader's command needs to stop and the next one needs to
         start, and at most 30 s until the target leads. Each master runs only one switchover at a time.
       security: [{ token: [operate] }, { tokenHeader: [operate] }]
       requestBody:
@@ -157,7 +157,7 @@ paths:
       operationId: controlProgram
       summary: Reloads, restarts, stops or starts the leader's program
       description: |
-        Like `masterd program`, on any master. Requires a token with the role `operate`. Takes as long as the program needs to stop and to start.
+        Like `masterd program`, on any master. Takes as long as the program needs to stop and to start.
       security: [{ token: [operate] }, { tokenHeader: [operate] }]
       requestBody:
         required: false

@@ -4,7 +4,7 @@ import { LISTED_COMMANDS } from "../../src/cli/commands.ts";
 import { KEYS } from "../../src/config/keys.ts";
 import { VERSION } from "../../src/base/version.ts";
 import { RELOADABLE } from "../../src/reload/changes.ts";
-import { findingLinks, findingReference } from "./manual/finding_reference.ts";
+import { findingReference } from "./manual/finding_reference.ts";
 import { keyList, keyReference } from "./manual/key_reference.ts";
 import { manPage } from "./manual/man_page.ts";
 import { metricReference } from "./manual/metric_reference.ts";
@@ -21,7 +21,6 @@ export async function manual(): Promise<{ file: URL; actual: string; expected: s
     "reference/configuration.md": withPart(keyReference(Object.values(KEYS))),
     "reference/reload.md": withPart(keyList(RELOADABLE)),
     "reference/findings.md": withPart(findingReference()),
-    "findings.md": withPart(findingLinks()),
     "reference/metrics.md": withPart(metricReference()),
     "reference/http-api.md": withPart(routeReference()),
     "masterd.1": () => manPage(LISTED_COMMANDS, VERSION),

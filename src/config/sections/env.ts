@@ -9,12 +9,12 @@ export const KEYS = {
   pidDir: defineKey("env.pid.dir", parsePath, {
     environment: "FLINK_PID_DIR",
     default: "run",
-    description: "Directory for PID files. A relative path starts at the installation directory.",
+    description: "Directory for PID files.",
   }),
   logDir: defineKey("env.log.dir", parsePath, {
     environment: "FLINK_LOG_DIR",
     default: "log",
-    description: "Directory for log files. A relative path starts at the installation directory.",
+    description: "Directory for log files.",
   }),
   identityDir: defineKey("env.identity.dir", parsePath, {
     default: "state",

@@ -17,6 +17,7 @@ Deno.test("findingRoutes() serves exactly one entry for each finding, as plain t
     await (await get("host-check-failing")).text(),
     /host check \(docs\/host-check.md\)/,
   );
+  assert.match(await (await get("paused")).text(), /Tolerated: it does not block operations/);
 });
 
 Deno.test("findingRoutes() answers 404 to other names", async () => {

@@ -34,23 +34,13 @@ export function findingReference(rules: readonly Rule<never>[] = ALL_RULES): str
       meaning,
       `What to do: ${remedy}`,
     ]),
-  ]).join("\n\n").replaceAll("](", "](../");
-}
-
-/** An anchor for each finding, with a link to its entry. Released alerts link to docs/findings.md. */
-export function findingLinks(): string {
-  const names = [...new Set(ALL_RULES.map(({ name }) => name))].sort();
-  return names.map((name) => `<a id="${name}"></a>[${name}](reference/findings.md#${name})`).join(
-    ", ",
-  );
+  ]).join("\n\n").replace(/\]\((?!#)/g, "](../");
 }
 
 function severityLine(rules: readonly Rule<never>[]): string {
   const severities = new Set(
     rules.flatMap((rule) => "onlyWarns" in rule ? [rule.severity, "warning"] : rule.severity),
   );
-  const tolerance = rules.every(({ isTolerated }) => isTolerated)
-    ? " Tolerated: it does not block operations."
-    : "";
+  const tolerance = rules.every(({ isTolerated }) => isTolerated) ? " [Tolerated](#findings)." : "";
   return `Severity: ${[...severities].join(" or ")}.${tolerance}`;
 }

@@ -149,7 +149,7 @@ Program and addresses:
   virtual-ip-conflict:
     meaning: >-
       Another machine answers for a virtual IP address of the leader, so clients may reach the wrong
-      host. The finding gives the MAC address of that machine.
+      host.
     remedy: >-
       Remove the address from that machine, and stop what adds it there, such as keepalived. Or set
       `masterd.jobmanager.virtual-ip` to an unused address.
@@ -436,7 +436,7 @@ Pause, maintenance and removal:
       the election.
     remedy: >-
       Start a master on another host. Or, if the work on a host is finished, run `masterd
-      maintenance off HOST` and `masterd start-cluster`. The command then starts on that host.
+      maintenance off HOST` and `masterd start-cluster`.
   maintenance-without-reserve:
     meaning: >-
       A host in maintenance is down, and the next failure of a host can stop the service. Either
@@ -454,7 +454,7 @@ Pause, maintenance and removal:
     meaning: >-
       There is no leader, and no standby takes over, because an operator has paused failovers.
     remedy: >-
-      Run `masterd resume`. A standby then takes over and starts the command.
+      Run `masterd resume`.
   removed-master:
     meaning: >-
       A host was removed from the cluster, but still runs a master, usually because it was
@@ -838,8 +838,7 @@ Daemons of Flink:
       unfinished, run the `masterd job` command that doctor names instead.
   jobmanagers-crashing:
     meaning: >-
-      A JobManager has crashed at least twice in a row. The finding gives the root cause from its
-      log. It is only a warning while a leader answers.
+      A JobManager has crashed at least twice in a row. It is only a warning while a leader answers.
     remedy: >-
       Read `masterd logs`, and fix the cause. Each restart reads Flink's configuration again. If you
       change directories or ports, run `masterd stop-cluster` and `masterd start-cluster`.
@@ -905,8 +904,7 @@ Daemons of Flink:
       Check the mount and the permissions of that directory on its host.
   taskmanagers-crashing:
     meaning: >-
-      A TaskManager has crashed at least twice in a row. The finding gives the root cause from its
-      log.
+      A TaskManager has crashed at least twice in a row.
     remedy: >-
       Read `masterd logs`, and fix the cause. Each restart reads Flink's configuration again. If you
       change directories or ports, run `masterd stop-cluster` and `masterd start-cluster`.

@@ -13,15 +13,19 @@ import { codes } from "./key_reference.ts";
 /** Describes all metrics in Markdown. */
 export function metricReference(): string {
   const master = new MasterMetrics(() => assert.fail("The reference needs no values"));
+  const ofMaster = new Set(metricLines(master.registry, STATUS_GAUGES));
+  const ofFlink = new Set(metricLines(new FlinkMetrics().registry, FLINK_GAUGES));
   return [
     "## Metrics of a master",
-    metricList(master.registry, STATUS_GAUGES),
+    ...ofMaster.difference(ofFlink),
     "## Metrics for Flink",
-    metricList(new FlinkMetrics().registry, FLINK_GAUGES),
-  ].join("\n\n");
+    ...ofFlink.difference(ofMaster),
+    "## Metrics of both",
+    ...ofMaster.intersection(ofFlink),
+  ].join("\n");
 }
 
-function metricList(registry: Registry, readings: readonly Reading<never>[]): string {
+function metricLines(registry: Registry, readings: readonly Reading<never>[]): string[] {
   return registry.getMetricsAsArray().map((metric) => {
     const { name, type, help, labelNames = [] } = metric as typeof metric & {
       labelNames?: string[];
@@ -32,5 +36,5 @@ function metricList(registry: Registry, readings: readonly Reading<never>[]): st
       ? ` States: ${codes(reading.states, "and")}.`
       : "";
     return `- \`${name}${labels}\` (${type}): ${help}${states}`;
-  }).sort().join("\n");
+  }).sort();
 }

@@ -11,16 +11,7 @@ leader:
       epoch: &epoch "4294967311"
       own: true
       leaseLeftMs: 2400
-standby:
-  status: 200
-  response:
-    role: standby
-    leader:
-      address: http://host2:8081
-      leaderSessionId: 0b7e44d1-52c9-4f06-a1d8-93c6e2f7b415
-      epoch: "4294967315"
-      own: false
-      leaseLeftMs: null
+standby: { status: 200 }
 live: { status: 200, response: { live: true } }
 ready: { status: 200, response: { ready: true, role: leader, connection: connected } }
 

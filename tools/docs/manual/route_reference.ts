@@ -65,9 +65,8 @@ export const EXAMPLES: Readonly<Record<string, Example | null>> = parse(examples
 export function routeReference(): string {
   const routes = Object.entries(DOCUMENT.paths).flatMap(([path, item]) => routesOf(path, item));
   const sections = Map.groupBy(routes, sectionOf);
-  return SECTIONS.flatMap((
-    title,
-  ) => [`## ${title}`, ...sections.get(title)!.flatMap(describeRoute)]).join("\n\n");
+  return SECTIONS.flatMap((title) => [`## ${title}`, ...describeSection(sections.get(title)!)])
+    .join("\n\n");
 }
 
 const SECTIONS = [
@@ -100,15 +99,31 @@ function routesOf(path: string, item: PathItem): Route[] {
   });
 }
 
-function describeRoute(route: Route): string[] {
+/** Gives the inputs that all these routes share only once. */
+function describeSection(routes: readonly Route[]): string[] {
+  if (routes.every(({ operationId }) => EXAMPLES[operationId] === null)) {
+    const names = routes.map(({ method, path }) => `${method} ${path}`);
+    return [`[openapi.yaml](../openapi.yaml) describes ${codes(names, "and")}.`];
+  }
+  const shared = routes.map((route) => new Set(inputLines(route))).reduce((all, one) =>
+    all.intersection(one)
+  );
+  return [
+    ...[...shared].map((line) => `Each route takes ${line}.`),
+    ...routes.flatMap((route) => describeRoute(route, shared)),
+  ];
+}
+
+function describeRoute(route: Route, shared: ReadonlySet<string>): string[] {
   const { method, path, operationId, summary, description = "" } = route;
   const example = EXAMPLES[operationId];
-  if (example === undefined) {
+  if (!example) {
     throw new Error(`Add ${operationId} to tools/docs/manual/route_examples.yaml`);
   }
   const introduction = [`### \`${method} ${path}\``, `${summary}. ${description}`];
-  if (example === null) return introduction;
-  const facts = [tokenLine(route), ...inputLines(route), ...responseLines(route)];
+  const facts = [tokenLine(route), ...inputLines(route), ...responseLines(route)].filter((fact) =>
+    !shared.has(fact)
+  );
   return [
     ...introduction,
     facts.map((fact) => `- ${fact}`).join("\n"),
@@ -146,12 +161,13 @@ function bodyFields({ properties = {} }: Schema, prefix = ""): Parameter[] {
   );
 }
 
+/** Leaves out the errors, which the page lists once for all routes. */
 function responseLines({ responses }: Route): string[] {
   const errors = [DOCUMENT.components.responses!.Error, DOCUMENT.components.responses!.StateError];
-  const groups = Map.groupBy(Object.keys(responses), (status) => {
-    const response = resolved(responses[status]!);
-    return errors.includes(response) ? "An [error](#errors)" : response.description;
-  });
+  const groups = Map.groupBy(
+    Object.keys(responses).filter((status) => !errors.includes(resolved(responses[status]!))),
+    (status) => resolved(responses[status]!).description,
+  );
   return [...groups].map(([meaning, statuses]) => `Status ${statuses.join(", ")}: ${meaning}`);
 }
 
@@ -168,11 +184,15 @@ function exampleBlocks(
     ...request === undefined ? [] : [`--data-binary '${body}' \\\n `],
     url,
   ].join(" ");
-  if (response === undefined) return [block("sh", call)];
+  // A plain GET would only repeat the heading.
+  const calls = route.method === "GET" && !needsToken(route) && target === route.path
+    ? []
+    : [block("sh", call)];
+  if (response === undefined) return calls;
   const output = typeof response === "string"
     ? block("text", response)
     : block("json", JSON.stringify(response));
-  return [block("sh", call), output];
+  return [...calls, output];
 }
 
 function block(language: string, text: string): string {
