@@ -15,7 +15,8 @@ rule_files:
 scrape_configs:
   # The rules use this name.
   - job_name: masterd
-    # With `masterd.anonymous-read: false`, a file that contains only a token with the role read:
+    # Send a token only with `masterd.anonymous-read: false`, and then use HTTPS, because it also opens the saved files.
+    # The file contains only a token with the role read:
     # authorization:
     #   credentials_file: /etc/prometheus/masterd.token
     static_configs:

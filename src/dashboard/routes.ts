@@ -17,14 +17,14 @@ const POLICY = [
   "require-trusted-types-for 'script'",
 ].join("; ");
 
-/** The web page at `/`, and the files that it loads. Without `status`, it contains no data and asks for a token. */
-export function dashboardRoutes(status: (() => PageStatus) | undefined): Route[] {
+/** The web page at `/`, and the files that it loads. Without a status, it contains no data and asks for a token. */
+export function dashboardRoutes(status: () => PageStatus | undefined): Route[] {
   const page: Route = {
     method: "GET",
     path: "/",
     isHealthCheck: true,
     access: "public",
-    answer: sharedAnswer(() => pageResponse(status?.())),
+    answer: sharedAnswer(() => pageResponse(status())),
   };
   const files = ASSETS.map(({ path, type, text }): Route => ({
     method: "GET",

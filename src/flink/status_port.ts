@@ -67,7 +67,7 @@ async function serve(options: StatusPortOptions, signal: AbortSignal): Promise<v
   using audit = new AuditLog({ note: () => {} }, logger);
   const access = new AccessControl({
     tokenFile,
-    isReadProtected,
+    isReadProtected: () => isReadProtected,
     isCommandToken: () => false,
     audit,
   });

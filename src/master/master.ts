@@ -6,7 +6,7 @@ import type { Configuration } from "../config/configuration.ts";
 import { serviceAddressOn } from "../config/sections/service.ts";
 import { leaderConfinement } from "../config/command_confinement.ts";
 import { loadHighAvailability } from "../coordination/open.ts";
-import { statusToken, TokenFile } from "../api/access/token_file.ts";
+import { readTokens, TokenFile } from "../api/access/token_file.ts";
 import { WebClient } from "../api/client/web_client.ts";
 import type { LeaderAddress } from "../election/leadership.ts";
 import { AccessControl } from "./access/access_control.ts";
@@ -42,18 +42,22 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
   const options = { ...given, logger };
   const { configuration } = options;
   const openServices = await (options.loadServices ?? loadHighAvailability)(configuration);
-  const { isReadProtected } = configuration;
   const tokenFile = await TokenFile.open(
     configuration.tokenFile,
-    isReadProtected ? "read" : undefined,
+    configuration.isReadProtected ? "read" : undefined,
   );
   const confinement = await leaderConfinement(configuration);
   const { applied, checks, drift } = options.reloads ?? withoutReloads(configuration);
   const masterCount = new LatestValue(applied.value.masters.length);
   const switchovers = openSwitchoverService(options);
+  const isReadProtected = (): boolean => applied.value.configuration.isReadProtected;
+  // The disk counts, too: during a rolling restart, other masters apply a deployed setting before this one.
   const webClient = new WebClient(
     configuration,
-    () => statusToken(tokenFile?.tokens, configuration),
+    () =>
+      isReadProtected() || drift?.onDisk?.isReadProtected
+        ? tokenFile?.tokens.for("read")
+        : undefined,
   );
   const limits = connectionLimits(configuration.http);
 
@@ -171,7 +175,12 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     stack,
     signal,
   });
-  const onChange = isReadProtected ? watch.endStreams : undefined;
+  const recheckReaders = (): void => {
+    if (isReadProtected()) watch.endStreams();
+  };
+  checks.push(async (next) => {
+    if (next.isReadProtected && !isReadProtected()) await readTokens(next.tokenFile!, "read");
+  });
   const { command, services: { zookeeper: source } } = components;
   const commandOf = (configuration: Configuration) => effectiveCommand(configuration, confinement)!;
   if (command) checks.push((next, signal) => command.tryHealthCheck(commandOf(next), signal));
@@ -181,6 +190,7 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
     command?.reconfigure(commandOf(configuration));
     components.program?.announce();
     switchovers?.reconfigure(configuration);
+    recheckReaders();
   };
   const ownAddress: OwnAddressOptions = {
     own: { ...address, startedAt: master.startedAt.toISOString() },
@@ -192,7 +202,8 @@ export async function runMaster(given: MasterOptions, signal: AbortSignal): Prom
   await runTasks({
     reloads: (signal) => applied.follow(reconfigure, signal),
     master: (signal) => running.run(signal),
-    tokenChanges: tokenFile && ((signal) => tokenFile.watch({ logger, onChange }, signal)),
+    tokenChanges: tokenFile &&
+      ((signal) => tokenFile.watch({ logger, onChange: recheckReaders }, signal)),
     auditLog: (signal) => watch.audit.run(signal),
     ownAddressCheck: source && ((signal) => verifyOwnAddress(ownAddress, signal)),
     commandDrift: command && drift && ((signal) => drift.follow(command.state, signal)),

@@ -67,7 +67,7 @@ export function webRoutes(calls: WebCalls): Route[] {
   };
   return [
     ...statusRoutes(status, configuration),
-    ...dashboardRoutes(access.isOpen("status") ? pageStatus : undefined),
+    ...dashboardRoutes(() => access.isOpen("status") ? pageStatus() : undefined),
     ...clusterRoutes(cluster),
     ...metricsRoutes(metrics),
     ...openapiRoutes(),

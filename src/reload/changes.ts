@@ -10,6 +10,7 @@ export const RELOADABLE: ReadonlySet<string> = new Set([
   KEYS.failbackDelay,
   KEYS.shutdownTimeout,
   KEYS.driftIgnore,
+  KEYS.anonymousRead,
   KEYS.notify,
   KEYS.notifyTimeout,
   KEYS.jobmanagerReady,
@@ -74,10 +75,12 @@ export function planChanges(
   const changed = [...new Set([...wanted.known.keys(), ...running.known.keys()])]
     .filter((name) => !UNUSED[role].some((prefix) => name.startsWith(prefix)))
     .filter((name) => !isDeepStrictEqual(valueOf(running, name), valueOf(wanted, name)));
-  const withheld =
-    [KEYS.jobmanagerCommand, KEYS.jobmanagerUnits].some(({ name }) => changed.includes(name))
-      ? HEALTH_CHECK
-      : [];
+  const hasChanged = ({ name }: { name: string }): boolean => changed.includes(name);
+  const withheld = [
+    ...[KEYS.jobmanagerCommand, KEYS.jobmanagerUnits].some(hasChanged) ? HEALTH_CHECK : [],
+    // A daemon cannot require tokens that it reads only at its next start.
+    ...hasChanged(KEYS.tokenFile) ? [KEYS.anonymousRead.name] : [],
+  ];
   const { applied = [], needsRestart = [] } = Object.groupBy(
     changed,
     (name) => RELOADABLE.has(name) && !withheld.includes(name) ? "applied" : "needsRestart",

@@ -9,10 +9,10 @@ source tests/packages/hosts.sh
 # shellcheck source=tests/packages/refusals.sh
 source tests/packages/refusals.sh
 trap 'show_failure "${BASH_LINENO[*]} ${LINENO}: ${BASH_COMMAND}"' ERR
-trap 'kill "${observer}" || true; remove_hosts' EXIT
+trap 'kill "${observer}" "${capture}" || true; remove_hosts' EXIT
 
-readonly REQUEST='curl -sS --max-time 3 http://10.77.0.100/' OUTPUT="${hosts_dir}/output"
-blocks=() block='' observer=''
+readonly REQUEST='curl -sS --max-time 3 http://10.77.0.100/' OUTPUT="${hosts_dir}/output" PACKETS="${hosts_dir}/packets"
+blocks=() block='' observer='' capture=''
 
 show_failure() { # PLACE
   tail -n 10 "${hosts_dir}"/*/root/opt/masterd/log/*session*.log "${OUTPUT}" || true
@@ -101,6 +101,18 @@ freeze() {
 disconnect() { ip link set "port$1" nomaster; }
 reconnect() { ! has_nginx "$1" && ip link set "port$1" master switch; }
 
+# The capture has caught up when it has a request that one host has just sent to another.
+has_captured() { # WORD
+  on 1 "curl -s --max-time 3 -o /dev/null http://host2:8081/live?$1" && grep -qaF "GET /live?$1" "${PACKETS}"
+}
+
+sends_no_token() { # FORM
+  on 1 cat /opt/masterd/conf/tokens | grep -Eo '[0-9a-f]{64}' >"${hosts_dir}/tokens"
+  wait_for 120 has_captured "$1"
+  grep -qaF 'GET /api/v1/status' "${PACKETS}"
+  if grep -qaFf "${hosts_dir}/tokens" "${PACKETS}"; then echo "A token has crossed the network" && false; fi
+}
+
 uninstall() {
   local n
   run './masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units'
@@ -160,10 +172,14 @@ open_page docs/tutorial.md
 install_packages
 tests/packages/observer.pl "${cgroups}" nginx >"${hosts_dir}/active" &
 observer=$!
+tests/packages/capture.pl switch >"${PACKETS}" &
+capture=$!
+wait_for 60 test -s "${PACKETS}"
 for form in ${FORMS:-with_unit with_command readme}; do
   if on 1 test -e /opt/masterd; then uninstall; fi
   "${form}"
   kill -0 "${observer}"
   if grep ' ' "${hosts_dir}/active"; then echo "These hosts ran nginx together" && false; fi
+  sends_no_token "${form}"
   echo "ok: ${form}, after ${SECONDS} s"
 done

@@ -11,6 +11,8 @@ import { StartError } from "../../base/start_error.ts";
 type AccessConfiguration = Pick<Configuration, "tokenFile" | "isReadProtected">;
 
 const CHECK_INTERVAL_MS = 1000;
+/** Daemons use a changed file after two checks. The third is a reserve. */
+export const TOKENS_RELOADED_MS = 3 * CHECK_INTERVAL_MS;
 
 /**
  * Reads masterd.token-file, which must have a token for `role` if that is given.
@@ -28,29 +30,19 @@ export async function readTokens(path: string, role?: TokenRole): Promise<Tokens
 }
 
 /**
- * The token with which a command of the CLI reads the status of masters.
+ * The token with which a command of the CLI reads the status of masters. It also opens the saved files, and any program
+ * may listen on the port of a master that is down. So only the configuration decides whether it is sent, never a reply.
  * @throws {TokenError} if it needs one and has none
  */
 export async function readStatusToken(
   { tokenFile, isReadProtected }: AccessConfiguration,
 ): Promise<string | undefined> {
-  if (tokenFile === undefined) return undefined;
+  if (tokenFile === undefined || !isReadProtected) return undefined;
   try {
-    return statusToken(await readTokens(tokenFile, "read"), { isReadProtected });
+    return (await readTokens(tokenFile, "read")).for("read");
   } catch (cause) {
-    if (isReadProtected) throw new TokenError((cause as Error).message, { cause });
+    throw new TokenError((cause as Error).message, { cause });
   }
-}
-
-/**
- * Any program may listen on the port of a master that is down, so a token that can do more than read is sent only if
- * necessary. Another one is always sent, for masters that still have a stricter configuration.
- */
-export function statusToken(
-  tokens: Tokens | undefined,
-  { isReadProtected }: AccessConfiguration,
-): string | undefined {
-  return isReadProtected ? tokens?.for("read") : tokens?.withOnly("read");
 }
 
 /** The tokens of a daemon, which follow the changes of their file. */

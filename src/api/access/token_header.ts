@@ -36,4 +36,5 @@ export class TokenError extends Error {
   override readonly name = "TokenError";
 }
 
-export const READ_DENIED = "it requires a valid token with the role read; check masterd.token-file";
+export const READ_DENIED =
+  "it requires a valid token with the role read; check masterd.token-file and masterd.anonymous-read";

@@ -74,7 +74,7 @@ export class WebClient {
   ): Promise<Answer> {
     const { base, ...transport } = await this.#locate(master);
     try {
-      const token = await this.#token?.();
+      const token = path === "/leader" ? undefined : await this.#token?.();
       const answer = await call(base + path, { method: "GET", token, ...options, ...transport });
       // The errors of a master are JSON.
       if (this.#route(master) === "proxy" && answer.status >= 300 && answer.body === undefined) {

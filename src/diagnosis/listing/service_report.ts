@@ -1,5 +1,6 @@
 import * as v from "valibot";
 import { isZkError, resolveHost, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
+import { readTokens } from "../../api/access/token_file.ts";
 import { WebClient } from "../../api/client/web_client.ts";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { inParallel } from "../../base/async/in_parallel.ts";
@@ -72,12 +73,17 @@ export async function reportServices(
   const reason = new Error("no answer in time");
   using asking = new TimeLimit({ ms: Math.min(timeoutMs, ALL_LIMIT_MS), reason, signal });
   const ownHosts = (await reloadConfiguredCluster(local)).masters.map(({ host }) => host);
+  const sendsToken = local.isReadProtected &&
+    await readTokens(local.tokenFile!).then(
+      (all) => all.withOnly("read") !== undefined,
+      () => false,
+    );
   const reports = new Map<ListedNode, ServiceReport>();
   await inParallel(nodes.filter((node) => "masters" in node), PARALLEL_CLUSTERS, async (node) => {
     const masters = await runningMasters(zk, node, signal);
     const isTrusted = masters.length > 0 &&
       masters.every(({ host }) => ownHosts.some((own) => isSameName(own, host)));
-    const configuration = configurationOf(node, { local, isTrusted });
+    const configuration = configurationOf(node, { local, isTrusted, sendsToken });
     const report = await askMasters(masters.slice(0, MAX_ASKED), configuration, asking.signal);
     signal.throwIfAborted();
     reports.set(node, { ...report, configuration, verdict: verdictOf(node, report.verdict) });
@@ -109,7 +115,11 @@ export function leaderOf(node: ListedNode): string | undefined {
 /** Any client of ZooKeeper can register a master, so only the hosts of conf/masters get a token: one that can only read. */
 function configurationOf(
   node: ListedNode,
-  { local, isTrusted }: { local: Configuration; isTrusted: boolean },
+  { local, isTrusted, sendsToken }: {
+    local: Configuration;
+    isTrusted: boolean;
+    sendsToken: boolean;
+  },
 ): Configuration {
   const { highAvailability, zookeeper, http, state, tokenFile } = local;
   if (node.path === zookeeper.namespace) return local;
@@ -127,7 +137,7 @@ function configurationOf(
     },
     state: { ...state, files: undefined },
     fencing: undefined,
-    isReadProtected: false,
+    isReadProtected: isTrusted && sendsToken,
     tokenFile: isTrusted ? tokenFile : undefined,
   };
 }

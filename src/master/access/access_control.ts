@@ -9,7 +9,7 @@ import type { AuditLog } from "./audit_log.ts";
 export interface AccessOptions {
   /** Undefined without masterd.token-file. */
   tokenFile: { readonly tokens: Tokens } | undefined;
-  isReadProtected?: boolean;
+  isReadProtected?: () => boolean;
   /** Whether this master has given the token to its command. */
   isCommandToken: (token: string) => boolean;
   audit: Pick<AuditLog, "record" | "recordRepeated">;
@@ -39,9 +39,9 @@ export class AccessControl {
   protect(routes: readonly Route[]): Route[] {
     return routes.map((route) => {
       const { access } = route;
-      if (access === "public" || this.isOpen(access)) return route;
+      if (access === "public") return route;
       const answer: Route["answer"] = (request, parameters) => {
-        this.#authorize(request, route, ROLES[access]);
+        if (!this.isOpen(access)) this.#authorize(request, route, ROLES[access]);
         return access === "write-state"
           ? this.#changeState(route, request, parameters)
           : route.answer(request, parameters);
@@ -53,7 +53,9 @@ export class AccessControl {
   /** Whether these routes need no token. One that is sent anyway is ignored: it may be meant for a proxy. */
   isOpen(access: Access): boolean {
     const { tokenFile, isReadProtected } = this.#options;
-    return access === "status" ? !isReadProtected : access === "workers" && tokenFile === undefined;
+    return access === "status"
+      ? !isReadProtected?.()
+      : access === "workers" && tokenFile === undefined;
   }
 
   actorOf(request: Request): Actor {

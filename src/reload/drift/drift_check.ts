@@ -77,6 +77,12 @@ export class DriftCheck {
     }
   }
 
+  /** The valid configuration that the last report has found. Each `masterd status` and rolling restart asks for one. */
+  get onDisk(): Configuration | undefined {
+    const { configuration, problems } = this.#disk?.loaded ?? {};
+    return problems?.length === 0 ? configuration : undefined;
+  }
+
   /** If the disk does not answer in time, returns the last report, if any, as a stale one. */
   report(timeoutMs = PATIENCE_MS): Promise<ConfigurationReport | undefined> {
     const reading = this.#reading ??= this.#read().then((report) => this.#last = report)

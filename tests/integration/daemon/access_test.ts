@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "#zookeeper";
+import { tokenOf } from "../../../src/api/access/token_header.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import {
@@ -14,7 +15,7 @@ const AUDIT = "/flink/cluster_one/masterd/audit";
 
 Deno.test("a cluster that requires tokens for everything", async (test) => {
   await using cluster = await tokenCluster(
-    "masterd.anonymous-read: false\nheartbeat.interval: 200 ms\n",
+    "heartbeat.interval: 200 ms\n",
   );
   const { home, ports: [first, second] } = cluster;
   const run = async (...args: string[]) => {
@@ -22,11 +23,48 @@ Deno.test("a cluster that requires tokens for everything", async (test) => {
     assert.equal(code, 0, text);
     return text;
   };
-  const masters = [await cluster.leader(first), cluster.master(second)];
+  const masters = [await cluster.leader(first)];
   const worker = home.start("taskmanager");
   await worker.waitForLine(/registered with leader/);
   const read = async (port: number, path: string) =>
     await (await cluster.fetch(port, path, bearer("operate"))).json();
+
+  const setAnonymousRead = async (isAllowed: boolean): Promise<void> => {
+    const file = cluster.path("conf/flink-conf.yaml");
+    const rest = (await Deno.readTextFile(file)).replace(/^masterd.anonymous-read.*\n/m, "");
+    await Deno.writeTextFile(file, `masterd.anonymous-read: ${isAllowed}\n${rest}`);
+  };
+
+  await test.step("sends none before, even if the port of a stopped master asks for one", async () => {
+    const tokens: (string | undefined)[] = [];
+    await using _ = Deno.serve(
+      { hostname: "127.0.0.1", port: second, onListen() {} },
+      (request) => {
+        tokens.push(tokenOf(request));
+        return Response.json({ error: "A valid token is required" }, { status: 401 });
+      },
+    );
+    await until(() => read(first, "/api/v1/cluster"), () => tokens.length > 0);
+    await home.run("status");
+    assert.deepEqual([...new Set(tokens)], [undefined]);
+  });
+
+  await test.step("starts to do so while it runs, by a restart or a reload", async () => {
+    await setAnonymousRead(false);
+    masters.push(cluster.master(second));
+    await until(
+      () => read(first, "/api/v1/cluster"),
+      ({ masters }) => masters[1]?.connection === "connected" && !masters[1].isSilent,
+    );
+    for (const isAllowed of [false, true, false]) {
+      await setAnonymousRead(isAllowed);
+      for (const daemon of [masters[0]!, worker]) daemon.signal("SIGHUP");
+      await until(
+        () => cluster.statusOf(first, "/api/v1/status"),
+        (status) => status === (isAllowed ? 200 : 401),
+      );
+    }
+  });
 
   await test.step("is seen by the CLI and by standbys, but not without a token", async () => {
     await run("status", "--wait", "120");

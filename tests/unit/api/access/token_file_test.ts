@@ -51,7 +51,7 @@ Deno.test("readTokens() says what is wrong with a file, without its content", as
   }
 });
 
-Deno.test("readStatusToken() needs the file, and sends an operator's token, only if reading is protected", async () => {
+Deno.test("readStatusToken() needs the file, and sends a token, only if reading is protected", async () => {
   await using directory = await TestDirectory.create();
   const tokenFile = directory.path("tokens");
   assert.equal(await readStatusToken({ tokenFile, isReadProtected: false }), undefined);
@@ -62,4 +62,6 @@ Deno.test("readStatusToken() needs the file, and sends an operator's token, only
   await Deno.writeTextFile(tokenFile, TOKEN, { mode: 0o600 });
   assert.equal(await readStatusToken({ tokenFile, isReadProtected: false }), undefined);
   assert.equal(await readStatusToken({ tokenFile, isReadProtected: true }), TOKEN);
+  await Deno.writeTextFile(tokenFile, `monitoring read ${TOKEN}`);
+  assert.equal(await readStatusToken({ tokenFile, isReadProtected: false }), undefined);
 });
