@@ -60,6 +60,21 @@ export class Tokens {
   }
 }
 
+/** Gives each token of a valid file another secret, and keeps all other text. */
+export function withNewSecrets(text: string, newSecret: () => string): string {
+  if (SECRET.test(text.trim())) return `${newSecret()}\n`;
+  return splitLines(text.trimEnd()).map((line) =>
+    `${line.replace(/^(\s*(?=[^\s#])(?:\S+\s+\S+\s+)?)\S+/, (_, start) => start + newSecret())}\n`
+  ).join("");
+}
+
+/** The same tokens as lines to which others can be added: a token alone in its file may look like a comment. */
+export function asTokenLines(text: string): string {
+  const word = text.trim();
+  const holder = word.startsWith("#") && SECRET.test(word) ? `cluster ${TOKEN_ROLES.join()} ` : "";
+  return `${holder}${word}\n`;
+}
+
 export function hasRole({ roles }: TokenHolder, role: TokenRole): boolean {
   return roles.includes(role) || role === "read" && roles.includes("operate");
 }

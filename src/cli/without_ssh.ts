@@ -25,7 +25,7 @@ const COUNTERPARTS: Readonly<Record<string, string>> = {
   "migrate-zookeeper": "run `masterd migrate-zookeeper --local` on one host at a time",
   "deploy-cluster": `copy the configuration yourself, and ${RESTART}`,
   "secure":
-    "stop all daemons, run `masterd secure --local` once, and copy the configuration to each host",
+    "stop all daemons, repeat the command once with --local, and copy the configuration to each host",
   "upgrade": `copy the new version yourself, and ${RESTART}`,
   "remove-host": "run `masterd remove-host HOST --local` on that host, or on another if it is dead",
 };

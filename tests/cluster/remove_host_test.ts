@@ -17,7 +17,8 @@ Deno.test({
       servers: ["host1"],
       sessionTimeoutMs: 10_000,
       command: ["sleep", "1000"],
-      conf: "masterd.failsafe: true\nmasterd.zookeeper.server: embedded\n",
+      conf:
+        "masterd.failsafe: true\nmasterd.zookeeper.server: embedded\nmasterd.token-file: conf/tokens\n",
     });
     const run = async (command: string, { on = operator, code = 0 } = {}): Promise<string> => {
       const outcome = await cluster.run(on, command, { limitS: 240 });
@@ -32,6 +33,9 @@ Deno.test({
     const hasMaster = (host: Host): boolean =>
       host.processes().values().some((line) => line.includes(" jobmanager "));
     await cluster.install(network.hosts);
+    for (const on of network.hosts) {
+      await run("umask 077 && echo ann operate the-first-token-of-ann >conf/tokens", { on });
+    }
     await run("bin/zookeeper.sh start 1 && bin/jobmanager.sh start host1 8081", { on: first });
     await untilPrints("curl -s host1:8081/api/v1/status; echo", /"role": ?"leader"/);
 
@@ -44,7 +48,10 @@ Deno.test({
     await test.step("a dead host is removed", async () => {
       await run("bin/jobmanager.sh start host2 8081");
       await third.kill();
-      assert.match(await run("./masterd remove-host host3"), /If it returns, it cannot lead/);
+      assert.match(
+        await run("./masterd remove-host host3"),
+        /If it returns, it cannot lead.*secure --replace-tokens/s,
+      );
       await run("! grep host3 conf/masters", { on: first });
       assert.doesNotMatch(await run("./masterd status --wait 120"), /host3/);
     });
@@ -63,6 +70,22 @@ Deno.test({
       await run("./masterd remove-host host3");
       await until(() => !hasMaster(third), Boolean);
       assert.doesNotMatch(await run("./masterd remove-host host3", { code: 1 }), /host[12]/);
+    });
+
+    await test.step("new tokens lock it out of the running cluster, if all hosts get them", async () => {
+      const request = (on: Host): Promise<string> =>
+        run(
+          `curl -s -w '%{http_code}' -d [] -H "Authorization: Bearer $(cut -d ' ' -f 3 conf/tokens)" host1:8081/api/v1/switchover; echo`,
+          { on },
+        );
+      await run("echo host1 ssh-port=1 >conf/workers");
+      assert.match(await run("! ./masterd secure --replace-tokens"), /not all hosts are ready/);
+      await run(": >conf/workers");
+      // The body is invalid, so that no switchover starts.
+      assert.match(await request(third), /^400$/m);
+      await run("./masterd secure --replace-tokens");
+      await until(() => request(third), (text) => /^401$/m.test(text));
+      assert.match(await request(operator), /^400$/m);
     });
 
     await test.step("a leader with a server becomes a witness", async () => {

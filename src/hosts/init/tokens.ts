@@ -29,12 +29,16 @@ export async function tokenSettings(
   return hosts?.values().some(isRemote) === false ? [setting] : [];
 }
 
+export function newSecret(): string {
+  return randomBytes(32).toString("hex");
+}
+
 /** A file with a new token for each role, unless one exists. */
 export async function tokenFile(confDir: string): Promise<GeneratedFile> {
   const old = await findConfFile(confDir, NAME);
   if (old !== undefined) return { name: NAME, text: old.text, isKept: true };
   const lines = ["monitoring read", "admin operate", "workers worker"]
-    .map((holder) => `${holder} ${randomBytes(32).toString("hex")}\n`);
+    .map((holder) => `${holder} ${newSecret()}\n`);
   const text = `# Name, roles and token; see docs/access-control.md.\n${lines.join("")}`;
   return { name: NAME, text, isKept: false };
 }

@@ -17,6 +17,8 @@ import { OperationError } from "../../../hosts/errors.ts";
 import { hostLine } from "../../../hosts/init/plan.ts";
 import { applyRemoval, findReachable, type RemovalResult } from "../../../hosts/removal/apply.ts";
 import { planRemoval, type Removal, witnessNote } from "../../../hosts/removal/plan.ts";
+import { remainingSecrets } from "../../../hosts/secure/token_replacement.ts";
+import { sharedKeyOf } from "../../../zookeeper/access/settings.ts";
 import { requireRights } from "../../../hosts/units/rights.ts";
 import { toStateError } from "../../../state/failure.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -138,8 +140,19 @@ async function conclude(
   if (staysBarred) {
     print(`If you add that name again, also run \`masterd maintenance off ${name}\`.`);
   }
-  for (const line of witnessNote(removal)) print(line);
+  for (const line of [...witnessNote(removal), ...lockOutNote(removal, request)]) print(line);
   await warnOfOtherLeaders(zk, request);
+}
+
+function lockOutNote({ server }: Removal, { name, configuration }: Request): string[] {
+  const steps = remainingSecrets(configuration);
+  if (sharedKeyOf(configuration.zookeeper.tls)) {
+    steps.push("- Stop the cluster, and replace the key: masterd secure --replace-key");
+  }
+  if (steps.length === 0) return [];
+  // A witness gets each deployment, and so the new secrets.
+  const when = server === undefined ? "" : " when it is no longer a witness";
+  return [`${name} still has the secrets in its conf. To lock it out${when}:`, ...steps];
 }
 
 function notCompleted(problems: readonly string[], removal: Removal): OperationError {

@@ -5,15 +5,18 @@ import { HOST_ACCESS } from "../../permissions.ts";
 export const SECURE: Declaration = {
   name: "secure",
   task: "setup",
-  summary: "Closes the ZooKeeper of a stopped cluster with a key, or replaces that key",
+  summary:
+    "Closes the ZooKeeper of a stopped cluster with a key, or replaces the key or the tokens",
   notes: [
     "First stop all services that use this ZooKeeper. The command writes conf/zookeeper.pem, edits flink-conf.yaml",
     "and zoo.cfg, deploys them, and updates the daemon units. It keeps all data. Repeat it after an interruption.",
+    "--replace-tokens alone leaves ZooKeeper as it is, and the cluster can keep running.",
     "",
     ...HOST_NOTES,
   ],
   options: {
     "replace-key": flag("Generates a new key; ZooKeeper then refuses the old one"),
+    "replace-tokens": flag("Generates new tokens with the same names and roles, and deploys them"),
     "key-from": text(
       "DIRECTORY",
       "For a second service: installation that runs ZooKeeper",

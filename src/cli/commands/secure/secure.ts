@@ -19,6 +19,11 @@ import {
   requireStopped,
 } from "../../../hosts/secure/host_readiness.ts";
 import { keyFile, secureMainFile, secureZooCfg } from "../../../hosts/secure/secure_files.ts";
+import {
+  planReplacement,
+  remainingSecrets,
+  replaceTokens,
+} from "../../../hosts/secure/token_replacement.ts";
 import { runShell } from "../../../hosts/ssh.ts";
 import { requireUnits } from "../../../hosts/units/cluster_units.ts";
 import { installOptions } from "../../../hosts/units/install.ts";
@@ -47,6 +52,8 @@ interface Change {
 /** Gives a stopped cluster a key. Each step can be repeated, and none touches data. */
 export async function secure(context: CommandContext): Promise<number> {
   const { options } = context;
+  const changesKey = options.flag("replace-key") || options.text("key-from") !== undefined;
+  if (options.flag("replace-tokens") && !changesKey) return await replaceOnlyTokens(context);
   const configuration = requireZooKeeper(await loadFor(context), "there is no ZooKeeper to close");
   const { confDir } = configuration;
   const change = {
@@ -66,6 +73,8 @@ export async function secure(context: CommandContext): Promise<number> {
       ...await checkHosts(remote, operation),
     ]);
     for (const other of others) context.print(OTHER_SERVICE + other);
+    const tokens = options.flag("replace-tokens") &&
+      await planReplacement(configuration, remote, operation);
     if (key === undefined) return EXIT_OK;
     // The key comes first, so that no interruption leaves settings without it.
     const files = [key, ...edits].filter(({ isKept }) => !isKept);
@@ -84,7 +93,24 @@ export async function secure(context: CommandContext): Promise<number> {
     }
     const unitOptions = installOptions(await findUnits(operation.installation));
     if (unitOptions) await requireUnits(unitOptions, { ...operation, listHosts: () => hosts });
+    if (tokens) await replaceTokens(tokens, operation);
     printNextSteps(change);
+    return EXIT_OK;
+  });
+}
+
+async function replaceOnlyTokens(context: CommandContext): Promise<number> {
+  const { options, print } = context;
+  const { configuration } = await loadFor(context);
+  return await runOperation({ ...context, isBrief: true }, configuration, async (operation) => {
+    const hosts = options.flag("local")
+      ? []
+      : await clusterHosts(configuration, operation.installation);
+    const remote = hosts.filter(({ isLocal }) => !isLocal);
+    const tokens = await planReplacement(configuration, remote, operation);
+    if (options.flag("check")) return EXIT_OK;
+    await replaceTokens(tokens, operation);
+    if (options.flag("local")) print("Next: copy that file to all hosts.");
     return EXIT_OK;
   });
 }
@@ -200,7 +226,16 @@ async function checkHosts(hosts: readonly Host[], operation: Operation): Promise
   });
 }
 
-function printNextSteps({ context, configuration: { confDir }, hasOwnServers }: Change): void {
+function printNextSteps({ context, configuration, hasOwnServers }: Change): void {
+  const { confDir, fencing } = configuration;
+  const secrets = remainingSecrets(
+    context.options.flag("replace-tokens") ? { fencing } : configuration,
+  );
+  if (context.options.flag("replace-key") && secrets.length > 0) {
+    context.print(
+      ["A removed host has more secrets than the key. In each service:", ...secrets].join("\n"),
+    );
+  }
   if (hasOwnServers) {
     context.print(
       `From its next start, ZooKeeper refuses all clients without ${join(confDir, KEY_FILE)}:`,
