@@ -8,17 +8,23 @@ import { sharedAnswer } from "../net/http/server/shared_answer.ts";
 export interface ClusterCalls {
   /** The cluster document; slower after a period without requests. */
   document(): Promise<ClusterDocument>;
+  /** What this master knows from ZooKeeper after `document()`, for `masterd status` without the key. */
+  zookeeper?(): Promise<unknown>;
   events: Pick<EventHub, "open" | "journal">;
 }
 
 /** Routes with the state of the whole cluster, the same from every master. */
-export function clusterRoutes({ document, events }: ClusterCalls): Route[] {
+export function clusterRoutes({ document, zookeeper, events }: ClusterCalls): Route[] {
+  const plain = sharedAnswer(async () => jsonResponse(200, await document()));
+  const extended = sharedAnswer(async () =>
+    jsonResponse(200, { ...await document(), zookeeper: await zookeeper?.() })
+  );
   return [
     {
       method: "GET",
       path: "/api/v1/cluster",
       access: "status",
-      answer: sharedAnswer(async () => jsonResponse(200, await document())),
+      answer: (request) => /[?&]zookeeper\b/.test(request.url) ? extended(request) : plain(request),
     },
     {
       method: "GET",

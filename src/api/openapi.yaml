@@ -70,6 +70,11 @@ paths:
       tags: [status]
       operationId: cluster
       summary: The status of the whole cluster; the same from every master
+      parameters:
+        - name: zookeeper
+          in: query
+          description: With any value, adds the field `zookeeper`
+          schema: { type: string }
       security: [{}, { token: [read] }, { tokenHeader: [read] }]
       responses:
         "200":
@@ -1273,6 +1278,9 @@ components:
       additionalProperties: false
       properties:
         clusterId: { type: string }
+        zookeeper:
+          type: [object, "null"]
+          description: Only for `masterd status` without ZooKeeper's key; its content can change
         answeredBy:
           type: object
           required: [host, port]

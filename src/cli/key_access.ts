@@ -20,16 +20,24 @@ const WORK_WITHOUT_KEY = [
 /** Throws if the command needs the key, and this user cannot use it. */
 export async function requireKey(
   configuration: Configuration,
-  { command = "", options }: CommandContext,
+  { command = "", options, flink }: CommandContext,
 ): Promise<void> {
-  const { tls } = configuration.zookeeper;
   const asksOneMaster = command === "events" && options.operands.length > 0;
+  const asksMasters = command === "status" && flink === undefined;
   // Another host calls these as a user who may have only sudo.
   const onlyWritesUnits = command.endsWith("-units") && options.flag("local") &&
     !options.flag("restart");
-  if (!sharedKeyOf(tls) || WORK_WITHOUT_KEY.includes(command) || asksOneMaster || onlyWritesUnits) {
-    return;
-  }
+  if (WORK_WITHOUT_KEY.includes(command) || asksOneMaster || asksMasters || onlyWritesUnits) return;
+  const error = await findKeyError(configuration);
+  if (error) throw error;
+}
+
+/** Undefined if this user can use the key, or the cluster has none. */
+export async function findKeyError(
+  configuration: Configuration,
+): Promise<OperationError | undefined> {
+  const { tls } = configuration.zookeeper;
+  if (!sharedKeyOf(tls)) return undefined;
   try {
     loadCredentials(tls!);
   } catch (cause) {
@@ -38,7 +46,7 @@ export async function requireKey(
     const remedy = isDenied
       ? "Run it as root, or as the owner of that file"
       : "Copy that file from another host of the cluster";
-    throw new OperationError(
+    return new OperationError(
       `This command needs the key of ZooKeeper: ${(cause as Error).message}. ${remedy}. ` +
         `The cluster may be healthy: ${await statusPage(configuration)} and its paths ` +
         "/api/v1/cluster and /metrics answer without the key.",

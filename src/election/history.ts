@@ -103,7 +103,7 @@ export function describeFencing({ host, proof }: Pick<Fencing, "host" | "proof">
 
 /** A leadership in the history. All times are for display only. */
 export type PastLeadership = v.InferOutput<typeof PastLeadership>;
-const PastLeadership = v.object({
+export const PastLeadership = v.object({
   /** Decimal digits. */
   epoch: Digits,
   host: Text,

@@ -13,7 +13,7 @@ const MAX_NAME = 260;
 
 /** A host, or one of its masters, that an operator keeps out of elections. */
 export type Maintenance = v.InferOutput<typeof Maintenance>;
-const Maintenance = v.object({
+export const Maintenance = v.object({
   /** `host` or `host:port`; IPv6 in brackets. */
   name: v.pipe(NonEmpty, v.transform((name) => shortText(name, MAX_NAME))),
   /** For display only. */

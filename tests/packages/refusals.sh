@@ -38,10 +38,11 @@ refuses_clients() { # PROGRAM CONF_DIR
   on 3 cat "$2/zookeeper.pem" >"${hosts_dir}/own.pem"
   accepts_only "${hosts_dir}/own.pem" "${hosts_dir}/other.pem"
   echo "ok: a plain client and a client with another cluster's key are refused"
-  for command in status doctor quorum-status 'program stop' 'state export /tmp/copy'; do
+  for command in doctor quorum-status 'program stop' 'state export /tmp/copy'; do
     fails_with 'needs the key.*Permission denied.*http://host1:8081/' on 1 "cd / && runuser -u www-data -- $1 ${command} -c $2"
   done
-  echo "ok: www-data is told that it lacks the key"
+  on 1 "cd / && runuser -u www-data -- $1 status --wait=180 -c $2" | grep '^The service is up' >/dev/null
+  echo "ok: www-data gets the status, and is otherwise told that it lacks the key"
 }
 
 # After refuses_clients: a server without the key takes the place of the third one, and gets no data.

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
-import { appendFile, rename } from "node:fs/promises";
+import { appendFile, cp, rename } from "node:fs/promises";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { run } from "../support/login_shell.ts";
 import { freePort } from "../support/ports.ts";
@@ -38,6 +38,16 @@ const modeOf = (home: Installation, name: string): number =>
 const initLocal = (port: number): string =>
   `init localhost:${freePort()} --skip-checks --no-workers --failover-time 30s --zookeeper-port ${port} --storage-dir zookeeper:`;
 
+async function assertSameStatusWithoutKey(home: Installation): Promise<void> {
+  await cp(home.path("conf"), home.path("keyless"), { recursive: true });
+  await Deno.remove(home.path("keyless/zookeeper.pem"));
+  const [own, keyless] = await Promise.all(["conf", "keyless"].map(async (conf) => {
+    const status = JSON.parse(await masterd(home, `status --json --wait=100 -c ${conf}`));
+    return [status.verdict, status.service, status.servers];
+  }));
+  assert.deepEqual(keyless, own);
+}
+
 Deno.test("init warns of an open ZooKeeper, and keeps the key of a secure one", async () => {
   await using home = await unpacked();
   const init = "init --skip-checks dark1 dark2 dark3";
@@ -61,7 +71,7 @@ Deno.test("init keeps the timing of a closed cluster, and does not call a reopen
   const init = "init --skip-checks dark1 dark2 dark3";
   assert.match(await masterd(home, `${init} --secure --dry-run`), /session-timeout: 4 s/);
   await masterd(home, init);
-  await masterd(home, "secure --local");
+  assert.match(await masterd(home, "secure --local --replace-key"), /secure --replace-tokens/);
   await appendFile(home.path("conf/flink-conf.yaml"), "# mine\n");
   assert.match(await masterd(home, init), /is up to date/);
   const main = read(home, "conf/flink-conf.yaml");
@@ -95,6 +105,7 @@ Deno.test("a secure server serves only the services with its current key", async
   );
   await masterd(first, "start-cluster --wait=100");
   await masterd(first, "state put entry conf/masters");
+  await assertSameStatusWithoutKey(first);
   await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:r,x509:CN=masterd:cdrwa");
   assert.match(
     await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:cdrwa", 1),
@@ -111,7 +122,8 @@ Deno.test("a secure server serves only the services with its current key", async
   await masterd(second, "stop-cluster");
 
   await Deno.remove(first.path(KEY));
-  for (const command of ["status", "doctor", "quorum-status"]) {
+  assert.match(await masterd(first, "status", 69), /this user lacks its key/);
+  for (const command of ["doctor", "quorum-status"]) {
     assert.match(
       await masterd(first, command, 77),
       /needs the key.*status page http:\/\/localhost/,

@@ -115,7 +115,7 @@ export function hasLostQuorum(snapshot: ClusterSnapshot): boolean {
 }
 
 /** Without a valid token, a healthy cluster would seem to be down. */
-function requireAccess(masters: readonly MasterSnapshot[]): void {
+export function requireAccess(masters: readonly MasterSnapshot[]): void {
   const denying = masters.find(({ answer }) => answer.kind === "unreachable" && answer.isDenied);
   if (denying === undefined || answering({ masters }).length > 0) return;
   throw new TokenError(`Cannot read the status of ${denying.name}: ${READ_DENIED}`);

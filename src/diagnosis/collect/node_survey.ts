@@ -51,19 +51,19 @@ export class NodeSurvey {
     this.#web = web;
   }
 
-  /** Rejects only with the signal's reason. */
+  /** Rejects only with the signal's reason. With `known`, it asks no servers. */
   async collect(
     election: Election,
     expected: ConfiguredCluster,
-    { signal, limitMs }: CollectOptions,
+    { signal, limitMs, known }: CollectOptions & { known?: Pick<ClusterSnapshot, "servers"> },
   ): Promise<ClusterSnapshot> {
     const options = { signal, limitMs: Math.min(limitMs, NODE_LIMIT_MS) };
     const [masters, first] = await Promise.all([
       this.#askMasters(election, expected, options),
-      this.#askServers(expected, options),
+      known ? known.servers : this.#askServers(expected, options),
     ]);
     // A master that has answered after a server may have seen a transaction since. That is no loss of data.
-    const isAhead = aheadOfServers({ masters, servers: first }).length > 0;
+    const isAhead = !known && aheadOfServers({ masters, servers: first }).length > 0;
     const servers = isAhead ? await this.#askServers(expected, options) : first;
     const { clusterId, mode } = this.#settings.highAvailability;
     const seen = { clusterId, mode: mode.kind, election, masters, servers };

@@ -25,7 +25,7 @@ export type ServerState =
 
 export type ServerMode = typeof MODES[number];
 
-const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
+export const MODES = ["leader", "follower", "observer", "standalone", "read-only"] as const;
 
 /** The mode of a server; undefined unless it serves clients. */
 export function modeOf({ state }: { state: ServerState }): ServerMode | undefined {

@@ -75,7 +75,12 @@ export async function openClusterWatch(options: ClusterWatchOptions): Promise<Cl
   const others = election === undefined ? [] : [election.watch, election.recorder];
   return {
     observer: observeTogether([journalWriter, fenceAudit, ...others, feed], logger),
-    calls: { document: () => feed.document(), events: hub },
+    calls: {
+      document: () => feed.document(),
+      zookeeper: async () =>
+        (await import("../../diagnosis/collect/zookeeper_report.ts")).encodeReport(feed.snapshot()),
+      events: hub,
+    },
     audit,
     findings: () => feed.findings(),
     servers: () => feed.servers(),

@@ -10,6 +10,7 @@ export const STATUS: Declaration = {
     "Queries ZooKeeper, all masters (those in conf/masters and other registered ones) and the workers",
     "registered with the leader. It reports the findings of `masterd doctor`, without the checks of this",
     "host, on standard error. --wait does not wait for the end of a pause or an upgrade.",
+    "A user without the key of ZooKeeper gets its part of the answer from a master.",
     "SESSION is the state of a master's ZooKeeper session. Below the masters are the recent",
     "leaderships: the time without service before each, and why the previous one ended.",
     "",
@@ -21,6 +22,7 @@ export const STATUS: Declaration = {
     "   1  there are problems",
     "  69  neither ZooKeeper nor any master can be reached",
     "  75  there are still problems after the time of --wait",
+    "  77  a required token or key is missing",
     "  78  invalid configuration",
   ],
   options: {

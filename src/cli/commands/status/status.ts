@@ -5,6 +5,7 @@ import {
   waitUntilHealthy,
 } from "../../../diagnosis/cluster_status.ts";
 import { ClusterCollector } from "../../../diagnosis/collect/cluster_collector.ts";
+import { openKeylessCollector } from "../../../diagnosis/collect/keyless_collector.ts";
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
 import type { CommandContext } from "../../command_context.ts";
 import { loadFor } from "../../configuration_files.ts";
@@ -37,8 +38,13 @@ export async function status(context: CommandContext): Promise<number> {
   const { options } = context;
   const waitMs = waitOf(options);
   const { configuration } = await loadFor(context);
+  const keyError = configuration.zookeeper.tls &&
+    await (await import("../../key_access.ts")).findKeyError(configuration);
   return await interruptible(context, async (signal, interruption) => {
-    await using cluster = await ClusterCollector.open(configuration, { signal });
+    await using stack = new AsyncDisposableStack();
+    const cluster = keyError
+      ? await openKeylessCollector(configuration, keyError)
+      : stack.use(await ClusterCollector.open(configuration, { signal }));
     if (options.flag("watch")) {
       await watchCluster(cluster, { isJson: options.flag("json"), context, signal });
       return interruption.exitCode ?? EXIT_OK;
@@ -56,7 +62,7 @@ export async function status(context: CommandContext): Promise<number> {
     const isQuiet = options.flag("json") || options.flag("roles") && code === EXIT_OK;
     if (!isQuiet) printProblems(status, { waitMs, context });
     // `start-cluster --wait` fails here if the program does not start.
-    if (!isQuiet && code === EXIT_TRY_AGAIN) {
+    if (!isQuiet && !keyError && code === EXIT_TRY_AGAIN) {
       const outputs = await collectOutputs(status.snapshot, { configuration, signal });
       for (const output of outputs) context.printError(replyText(output));
     }
