@@ -71,6 +71,8 @@ replace_key() {
   second secure --key-from /opt/masterd
   start_both
   has_everything
+  fails_with 'would change zookeeper.pem' first deploy-cluster --rollback
+  fails_with 'would change zookeeper.pem' second deploy-cluster --rollback
   on 3 cat /opt/masterd/conf/zookeeper.pem >"${hosts_dir}/new.pem"
   accepts_only "${hosts_dir}/new.pem" "${hosts_dir}/old.pem"
 }
@@ -105,6 +107,9 @@ package() {
   for n in 1 2 3; do cat "${packages}/masterd_"*"_$(dpkg --print-architecture).deb" | on "${n}" 'cat >m.deb && dpkg --install m.deb' >/dev/null; done
   on 1 "masterd init host1 host2 --witness host3 --secure ${options} --command 'sleep infinity' && masterd deploy-cluster && masterd install-units"
   confines_servers /var/lib/masterd /etc/masterd
+  on 1 'cp /etc/masterd/zookeeper.pem . && echo damaged >/etc/masterd/zookeeper.pem'
+  fails_with 'would change zookeeper.pem' on 1 masterd deploy-cluster
+  on 1 'cat zookeeper.pem >/etc/masterd/zookeeper.pem'
   on 1 'echo kept | masterd state put entry && masterd migrate-zookeeper --to host && masterd stop-cluster' >/dev/null
   on 1 'masterd secure --replace-key && masterd start-cluster --wait=180 && masterd doctor && masterd stop-cluster'
   open_again /etc/masterd

@@ -13,6 +13,7 @@ import {
 } from "../host.ts";
 import { type Installation, type Operation, requireInstallation } from "../installation.ts";
 import { Deployment } from "./deployment.ts";
+import { checkKeyOfCopies, checkKeyOfVersions } from "./key_change.ts";
 import { PARTS, readManifest } from "./manifest.ts";
 import { realPath } from "../daemons/settings.ts";
 import { HostCalls } from "../host_calls.ts";
@@ -73,6 +74,8 @@ export async function deployTo(
     if (mode === "deploy" || mode === "dry-run") {
       serial = nextSerial(await readSerials(deployment), { own: serial, isForced });
     }
+    // New hosts have no key to lose, and a refusal would prevent the start of the others.
+    if (mode !== "install") await checkKeyOfVersions(deployment, operation);
     await deployment.switch({ isPartial, isDryRun: mode === "dry-run", programStop });
     if (mode !== "dry-run") await deployment.updatePathCopies();
     if (mode === "deploy" || mode === "install") {
@@ -231,6 +234,7 @@ export async function deployConfiguration(
   const found = await fetchSerials(hosts, { ...operation, directory: confDir, calls });
   const own = await readOwnSerial(confDir);
   const next = nextSerial(found, { own, isForced });
+  if (mode !== "install") await checkKeyOfCopies(hosts, { ...operation, calls });
   const serial = mode === "install" ? own ?? next : next;
   const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
   const record = writeSerialCommand(serial, { directory, prefix });
