@@ -17,6 +17,7 @@ import { OPEN_RISK } from "../config/zoo_cfg/secure_settings.ts";
 import { admitsStrangers } from "../config/zoo_cfg/zoo_cfg.ts";
 import { dataDirectoriesOf, exposedDirectories } from "../zookeeper_daemon/data_directory.ts";
 import { quoted } from "../base/text/shell_word.ts";
+import { sharedKeyOf } from "../zookeeper/access/settings.ts";
 
 export interface LocalCall {
   readonly context: CommandContext;
@@ -103,7 +104,9 @@ async function exposureNotes(
   const zooCfg = await loadZooCfg(confDir, { homeDir }).catch(() => undefined);
   if (zooCfg === undefined) return [];
   const isUsed = peerIds.length > 0 || configuration.isManaged && zooCfg.servers.length > 0;
-  const notes = isUsed && !context.flink && admitsStrangers(zooCfg)
+  // With a key, an open zoo.cfg is either the unused one of a second service, or an error of the configuration.
+  const isOpen = admitsStrangers(zooCfg) && !sharedKeyOf(configuration.zookeeper.tls);
+  const notes = isUsed && !context.flink && isOpen
     ? [
       `${OPEN_RISK}; to close it, run masterd stop-cluster, masterd secure and masterd start-cluster`,
     ]

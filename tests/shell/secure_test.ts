@@ -106,6 +106,9 @@ Deno.test("a secure server serves only the services with its current key", async
   assert.match(await masterd(second, `${init} --secure`, 64), /add --key-from/);
   await masterd(second, `${init} --key-from ${first.home}`);
   await masterd(second, "start-cluster --wait=100");
+  // As init writes it for hosts in a network.
+  await second.configure({ "zoo.cfg": `clientPort=${port}\n` });
+  assert.doesNotMatch(await masterd(second, "doctor"), /everybody/);
   await masterd(first, "stop-cluster");
   assert.match(await masterd(first, "secure --replace-key", 1), /Another service/);
   await masterd(second, "stop-cluster");

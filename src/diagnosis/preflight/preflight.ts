@@ -25,7 +25,7 @@ import { checkHttps } from "./https.ts";
 import { type Findings, type Installation, joinFindings, type Loaded } from "./installation.ts";
 import { checkService } from "./service.ts";
 import { checkStorage } from "./storage.ts";
-import { checkZooKeeperAccess } from "./zookeeper_access.ts";
+import { checkKeyUse, checkZooKeeperAccess } from "./zookeeper_access.ts";
 
 export interface PreflightOptions {
   /** The installation directory, the base of relative paths. */
@@ -111,7 +111,7 @@ async function readInstallation(
 
 async function checkZooCfg(
   { loaded, masters, workers, zooCfg, homeDir }: Installation,
-  { zookeeperHome }: PreflightOptions,
+  { zookeeperHome, isIncomplete }: PreflightOptions,
 ): Promise<Findings> {
   if (zooCfg === undefined) return { problems: [], warnings: [] };
   const server = await chooseServer(loaded.configuration.zookeeper.server, {
@@ -127,7 +127,7 @@ async function checkZooCfg(
     ...checkEtcHosts(readEtcHosts(), { ...localIdentity(), zooCfg }),
   ];
   return joinFindings([
-    { warnings },
+    { warnings, problems: isIncomplete ? [] : checkKeyUse(loaded, zooCfg) },
     checkServer(zooCfg, server),
     checkEnsemble(zooCfg, { ...loaded.configuration.service, etcHosts: readEtcHosts() }),
   ]);
