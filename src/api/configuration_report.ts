@@ -37,6 +37,8 @@ export const ConfigurationReport = v.object({
   expiring: orAbsent(validItems(Printable, MAX_NAMES)),
   /** Why a ZooKeeper server of its host would not start again. */
   serverProblems: orAbsent(validItems(Printable, MAX_NAMES)),
+  /** The tick time with which the running master calculates its lease. Absent before 0.6.0. */
+  tickTimeMs: orAbsent(v.pipe(v.number(), v.integer(), v.minValue(1))),
   /** Set if a test has not ended in time, so that a part of this report is from an earlier one. */
   isStale: orAbsent(v.boolean()),
 });

@@ -996,6 +996,9 @@ components:
               type: array
               description: Why a ZooKeeper server of its host would not start again; absent if all would
               items: { type: string }
+            tickTimeMs:
+              type: integer
+              description: The masterd.zookeeper.tick-time that this master uses
             isStale:
               type: boolean
               description: True if a test has not ended in time, so that a part of this report is from an earlier one

@@ -45,6 +45,20 @@ export interface ClusterSnapshot {
   /** The same for hosts without a master, with the name of the host. */
   remoteServerProblems?: readonly string[];
   localServerNotes?: readonly string[];
+  /** Only doctor looks for it. */
+  tickConflict?: TickConflict;
+}
+
+/** Servers with longer ticks than these masters assume. */
+export interface TickConflict {
+  servers: readonly TickTime[];
+  masters: readonly TickTime[];
+}
+
+export interface TickTime {
+  /** `host:port`. */
+  name: string;
+  ms: number;
 }
 
 /** The election as ZooKeeper, or a factory module, describes it. */

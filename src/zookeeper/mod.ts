@@ -49,6 +49,7 @@ export {
   ZkError,
   type ZkErrorCode,
 } from "./client/errors.ts";
+export { grantedTimeoutMs } from "./client/granted_timeout.ts";
 export { joinPath, parentPath, validatePath } from "./client/paths.ts";
 export { retryOnConnectionLoss } from "./client/retry.ts";
 export type { SessionCredentials, SessionEvent } from "./client/session_options.ts";

@@ -8,6 +8,7 @@ import { checkHost } from "../checks/host.ts";
 import type { ClusterSnapshot, Election, Refusal } from "../snapshot.ts";
 import { failureText } from "../text.ts";
 import type { OpenStorage } from "../checks/storage.ts";
+import { findTickConflict } from "../checks/ticks.ts";
 import { checkZooKeeper, type ZooKeeperCheck } from "../checks/zookeeper.ts";
 import type { PreflightOptions } from "../preflight/preflight.ts";
 
@@ -33,6 +34,7 @@ export async function collectEverything(
     masters,
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
+    tickConflict: await findTickConflict(snapshot, { ...configuration, signal }),
     host: await checkHost(loaded, masters, options),
   };
 }

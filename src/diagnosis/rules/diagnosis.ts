@@ -1,7 +1,7 @@
 import type { ClusterSnapshot } from "../snapshot.ts";
 import { CLOCK_RULES } from "./clock_rules.ts";
 import { DRBD_OUTAGE_RULES, DRBD_WARNING_RULES } from "./drbd_rules.ts";
-import { DRIFT_RULES } from "./drift_rules.ts";
+import { DRIFT_RULES, TICKS_TOO_LONG } from "./drift_rules.ts";
 import { ELECTION_RULES } from "./election_rules.ts";
 import { FILES_RULES } from "./files_rules.ts";
 import {
@@ -66,6 +66,7 @@ export const RULES: readonly Rule[] = [
   DUPLICATE_IDENTITY,
   ...WORKER_RULES,
   ...CLOCK_RULES,
+  TICKS_TOO_LONG,
   ZOOKEEPER_WOULD_NOT_START,
   CERTIFICATE_EXPIRING,
   NOTIFY_FAILING,

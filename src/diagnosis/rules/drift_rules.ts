@@ -1,6 +1,12 @@
 import { covers, type UnappliedChange } from "../../api/configuration_report.ts";
 import { listed } from "../../base/text/phrases.ts";
-import { actingLeader, answering, type ClusterSnapshot, type MasterSnapshot } from "../snapshot.ts";
+import {
+  actingLeader,
+  answering,
+  type ClusterSnapshot,
+  type MasterSnapshot,
+  type TickTime,
+} from "../snapshot.ts";
 import { restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { UNIT_MISMATCH } from "./unit_rules.ts";
@@ -60,6 +66,32 @@ export const DRIFT_RULES: readonly Rule[] = [
     },
   }),
 ];
+
+/** Tolerated, because a rolling restart is the repair. */
+export const TICKS_TOO_LONG: Rule = rule({
+  name: "ticks-too-long",
+  severity: "warning",
+  isTolerated: true,
+  when: ({ tickConflict }) => tickConflict,
+  sentence: ({ servers, masters }) =>
+    `A leader could rely on its lease for too long: ZooKeeper has ticks of ${
+      describeTicks(servers)
+    }, ` +
+    `but masters assume ${describeTicks(masters)}`,
+  advice: ({ servers }, snapshot) =>
+    `Set masterd.zookeeper.tick-time to ${
+      Math.max(...servers.map(({ ms }) => ms))
+    } ms, deploy it ` +
+    `to all hosts, and run ${
+      restartCommands(snapshot)
+    }. Or restart these servers with a shorter tickTime. ` +
+    "If they only have a raised minSessionTimeout, add conf to their 4lw.commands.whitelist",
+});
+
+function describeTicks(all: readonly TickTime[]): string {
+  return [...Map.groupBy(all, ({ ms }) => ms)]
+    .map(([ms, group]) => `${ms} ms on ${listed(group.map(({ name }) => name))}`).join(", ");
+}
 
 export function isDrift(finding: { name: string }): boolean {
   return [...DRIFT_RULES, UNIT_MISMATCH].some(({ name }) => name === finding.name);

@@ -132,17 +132,18 @@ export class DriftCheck {
 
   async #read(): Promise<ConfigurationReport> {
     const { given, shared, start, configuration, problems: [problem] } = await this.#readDisk();
-    const needs = await start.run();
+    const { tickTimeMs } = this.#options.configuration.zookeeper;
+    const always = { ...await start.run(), tickTimeMs };
     if (problem !== undefined) {
       const name = problem.key ?? problem.file ?? "conf";
-      return { ...needs, digests: null, ignored: [], unapplied: [{ name, needs: "correction" }] };
+      return { ...always, digests: null, ignored: [], unapplied: [{ name, needs: "correction" }] };
     }
     const ignored = configuration.driftIgnored ?? [];
     const isCompared = ({ name }: { name: string }) => !covers(ignored, name);
     const files = await this.#changedFiles();
     const serverProblems = await this.#servers?.run(configuration);
     return {
-      ...needs,
+      ...always,
       ...serverProblems?.length && { serverProblems },
       ...this.#servers?.isPending && { isStale: true },
       digests: null,

@@ -98,12 +98,15 @@ const SHORTEST_TIMEOUT_MS = 1;
 
 /**
  * Opens a temporary session and closes it. Resolves if the server has responded to the first, which
- * proves that it has a quorum and that the network works in both directions.
+ * proves that it has a quorum and that the network works in both directions. Returns the granted timeout.
  * @throws {NoResponseError}
  */
-export async function probeServer(options: ConnectionOptions): Promise<void> {
+export async function probeServer(
+  options: ConnectionOptions,
+  requestedMs: number = SHORTEST_TIMEOUT_MS,
+): Promise<number> {
   const { id: sessionId, password } = NEW_SESSION;
-  const request = { ...options.request, timeoutMs: SHORTEST_TIMEOUT_MS, sessionId, password };
+  const request = { ...options.request, timeoutMs: requestedMs, sessionId, password };
   const { connection, response } = await openConnection({ ...options, request });
   connection.start(response.timeoutMs);
   const { timeoutMs: ms, signal } = options;
@@ -118,6 +121,7 @@ export async function probeServer(options: ConnectionOptions): Promise<void> {
   } finally {
     connection.end(new Error("The temporary session is closed"));
   }
+  return response.timeoutMs;
 }
 
 /** What an authentication may send on this connection. */

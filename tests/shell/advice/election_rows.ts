@@ -167,6 +167,15 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
     ],
   },
   {
+    finding: "ticks-too-long",
+    isSlow: true,
+    cause: async (service) => {
+      await service.set("masterd.zookeeper.tick-time", "250 ms");
+      await service.sh("masterd rolling-restart");
+    },
+    follow: [(service) => service.revert(), "masterd rolling-restart"],
+  },
+  {
     finding: "fencing-incomplete",
     isSlow: true,
     cause: async (service) => {

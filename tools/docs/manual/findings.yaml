@@ -756,6 +756,13 @@ Configuration:
       and less than a tenth of its lifetime. When it expires, new connections fail.
     remedy: >-
       Renew the certificate and replace its file. Masters use the new file without a restart.
+  ticks-too-long:
+    meaning: >-
+      A running ZooKeeper server has longer ticks than a master assumes, so leases are unsafe. Only
+      `doctor` checks this. Unless the server allows the command `conf`, it infers the ticks from the
+      limits for sessions.
+    remedy: >-
+      Raise `masterd.zookeeper.tick-time`, or [shorten the ticks](several-hosts.md#failover-time).
   configuration-differs:
     meaning: >-
       The masters have [different settings or files](operations.md#drift), so a failover would

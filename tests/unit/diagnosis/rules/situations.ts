@@ -726,6 +726,16 @@ export const SITUATIONS: readonly [
     /^Masters of different versions are running: 0\.1\.0 on a:8081; 0\.2\.0 on b:8081$/,
   ],
   [
+    "ticks-too-long",
+    {
+      tickConflict: {
+        servers: [{ name: "z:2181", ms: 1000 }],
+        masters: [{ name: "b:8081", ms: 500 }],
+      },
+    },
+    /ticks of 1000 ms on z:2181, but masters assume 500 ms on b:8081$/,
+  ],
+  [
     "configuration-differs",
     configured({
       keyedDigests: { keyId: "1", items: [{ name: "masterd.failsafe", digest: "1" }] },

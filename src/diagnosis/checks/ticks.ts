@@ -1,0 +1,58 @@
+/**
+ * Finds ZooKeeper servers whose ticks are too long for the lease of a master. It asks the running servers, because
+ * their files may have changed since their start, or belong to another installation.
+ * @module
+ */
+import { grantedTimeoutMs, openServer, type OpenSocket, type Server } from "#zookeeper";
+import { abandonAfter } from "../../base/async/abortable.ts";
+import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
+import { formatHostPort } from "../../config/values/host_port.ts";
+import { ask, transport } from "../../zookeeper/access/sockets.ts";
+import { answering, type ClusterSnapshot, type TickConflict, type TickTime } from "../snapshot.ts";
+
+const LIMIT_MS = 5000;
+
+/** Leaves out the masters and servers that do not answer, which have findings of their own. */
+export async function findTickConflict(
+  snapshot: Pick<ClusterSnapshot, "masters" | "servers">,
+  { zookeeper, signal }: {
+    zookeeper: Pick<ZooKeeperConfiguration, "servers" | "tls" | "tickTimeMs">;
+    signal: AbortSignal;
+  },
+): Promise<TickConflict | undefined> {
+  // Masters before 0.6.0 do not report their value, but normally have that of this host.
+  const assumed = answering(snapshot).map(({ name, configuration }): TickTime => (
+    { name, ms: configuration?.tickTimeMs ?? zookeeper.tickTimeMs }
+  ));
+  if (assumed.length === 0) return undefined;
+  const assumedMs = Math.min(...assumed.map(({ ms }) => ms));
+  const { openSocket } = transport(zookeeper.tls);
+  const found = await Promise.all(zookeeper.servers.map(async ({ host, port }) => {
+    const name = formatHostPort({ host, port });
+    if (snapshot.servers?.find((one) => one.name === name)?.state.kind !== "serving") return [];
+    const ms = await abandonAfter(
+      (signal) => readTickMs({ hostname: host, port }, { assumedMs, openSocket, signal }),
+      { act: "Asking for the tick time", timeoutMs: LIMIT_MS, signal },
+    ).catch(() => assumedMs);
+    return ms > assumedMs ? [{ name, ms }] : [];
+  }));
+  signal.throwIfAborted();
+  const servers = found.flat();
+  const masters = assumed.filter(({ ms }) => servers.some((server) => server.ms > ms));
+  return masters.length > 0 ? { servers, masters } : undefined;
+}
+
+/**
+ * Few servers allow `conf`, but by default all grant sessions of 2 to 20 ticks. Operators raise either limit, so the
+ * lower estimate counts. Ticks below `assumedMs` may be returned as that.
+ */
+async function readTickMs(
+  server: Server,
+  { assumedMs, ...access }: { assumedMs: number; openSocket: OpenSocket; signal: AbortSignal },
+): Promise<number> {
+  const ms = Math.floor(await grantedTimeoutMs(server, 2 * assumedMs, access) / 2);
+  if (ms <= assumedMs) return ms;
+  const socket = await openServer(server, { ...access, timeoutMs: LIMIT_MS });
+  const exact = /^tickTime=(\d{1,9})$/m.exec(await ask(socket, "conf", access.signal))?.[1];
+  return exact ? Number(exact) : Math.floor(await grantedTimeoutMs(server, 20 * ms, access) / 20);
+}
