@@ -59,6 +59,7 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
     for (const name of ["zoo.cfg", KEY_FILE]) {
       step.files[name] = await unit.systemd.run(["cat", join(step.confDir, name)]);
     }
+    step.skipsData = step.act === "check" && await hasOtherOwner(step, uid);
   }
   const reply = await call([
     ...isRoot ? [] : ["sudo", "-n"],
@@ -80,6 +81,14 @@ export async function findServerUnit(
   return (await findUnits(server)).find(({ kind, instance }) =>
     kind === "zookeeper" && instance === `${server.peerId}`
   );
+}
+
+/** After a start by the scripts, the data changes its owner only when the unit starts. */
+async function hasOtherOwner(step: StartStep, uid: number): Promise<boolean> {
+  const data = await loadZooCfg(step.confDir, step).then((zooCfg) => findServerData(zooCfg, step))
+    // The step itself reports what is wrong.
+    .catch(() => undefined);
+  return data !== undefined && data.uid !== uid;
 }
 
 async function accountOfScripts(step: StartStep, { isPassive }: Caller): Promise<Account> {

@@ -28,6 +28,8 @@ export interface StartStep extends LocalServer {
   readonly hidden?: readonly string[];
   /** The content of the configuration directory, for a server whose unit gives it copies. */
   readonly files?: Record<string, string>;
+  /** With `files`: uses an empty data directory, because the unit has yet to give this user the real one. */
+  readonly skipsData?: boolean;
 }
 
 /** Hosts exchange this, so its fields must keep their meaning. */
@@ -51,6 +53,10 @@ export async function runStartStep(step: StartStep, signal: AbortSignal): Promis
     await Deno.mkdir(confDir, { mode: 0o700 });
     for (const [name, text] of Object.entries(step.files)) {
       await Deno.writeTextFile(`${confDir}/${name}`, text);
+    }
+    if (step.skipsData) {
+      const lines = `\n\ndataDir=${parent}/data\ndataLogDir=${parent}/data\n`;
+      await Deno.writeTextFile(`${confDir}/zoo.cfg`, lines, { append: true });
     }
     return await runStep({ ...step, confDir }, signal);
   } finally {
