@@ -150,6 +150,7 @@ readme() {
   confines_servers /opt/masterd /opt/masterd/conf
   refuses_clients /opt/masterd/masterd /opt/masterd/conf
   refuses_server /opt/masterd/masterd
+  prints '^host2 zookeeper-2: [^\n]*org\.apache\.zookeeper' './masterd logs host2'
   prints "^${leader}$" "${REQUEST}"
   prints '\A(?!.*^(note|warning):).*All is well' './masterd doctor'
 }

@@ -8,11 +8,11 @@ export const LOGS: Declaration = {
   operands: { usage: "[HOST...]", min: 0, max: 1000, values: ["any"] },
   notes: [
     "Reads the log files of the daemons and their commands on the given hosts, by default on all hosts in",
-    "conf/masters and conf/workers. Other hosts are called with ssh, like in the scripts, and need the same",
+    "conf/masters, conf/workers and conf/witnesses. Other hosts are called with ssh, and need the same",
     "version of masterd in the same directory. Each line starts with its host and daemon. Times are compared",
     "as the hosts' clocks show them.",
     "",
-    "Apache ZooKeeper in a daemon unit, and the units of conf/systemd, log only to the journal: `journalctl -u 'masterd-*'`.",
+    "For Apache ZooKeeper in a daemon unit, and for the units of conf/systemd, it reads the journal.",
     "",
     "With --json each line is an object with at, host, daemon and text.",
     "",

@@ -4,6 +4,8 @@ import { readLines } from "../../../base/text/lines.ts";
 import { FLINK_LOG_FILES, SUPERVISED_IDENT } from "../../../flink/distribution.ts";
 import { type LogLine, timeOf } from "./log_line.ts";
 import { ignoreMissing } from "../../../os/files.ts";
+import type { Unit } from "../../../hosts/units/unit.ts";
+import { runTool } from "../../../os/run_tool.ts";
 
 const READ_TIMEOUT_MS = 600_000;
 const SUPERVISED_LOG = new RegExp(
@@ -20,21 +22,28 @@ export interface Selection {
   readonly isFlink?: boolean;
 }
 
-/** Reads the logs in the log directory of this host. */
+type Entry = Omit<LogLine, "host">;
+
+/** Reads the logs in the log directory of this host, and the journal of `units`. */
 export async function readLocalLogs(
-  { host, logDir, selection }: { host: string; logDir: string; selection: Selection },
+  { host, logDir, units, selection }: {
+    host: string;
+    logDir: string;
+    units: readonly Unit[];
+    selection: Selection;
+  },
   { show, signal }: { show: (line: LogLine) => void; signal: AbortSignal },
 ): Promise<void> {
   const files = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
-  if (files.length === 0) throw new Error(`there are no log files in ${logDir}`);
+  if (files.length + units.length === 0) throw new Error(`there are no log files in ${logDir}`);
   const read = (signal: AbortSignal) =>
-    Promise.all(files.map(async ({ name, daemon }) => {
-      let at: number | undefined;
-      for await (const text of tail(join(logDir, name), selection, signal)) {
-        // A line without a time, such as one of a stack trace, belongs to the one before it.
-        at = timeOf(text) ?? at;
-        show({ at, host, daemon, text });
-      }
+    Promise.all([
+      ...files.map(({ name, daemon }) =>
+        readFile(join(logDir, name), { ...selection, daemon, signal })
+      ),
+      ...units.map((unit) => readJournal(unit, { ...selection, signal })),
+    ].map(async (entries) => {
+      for await (const { at, daemon, text } of entries) show({ at, host, daemon, text });
     }));
   if (selection.isFollowing) await read(signal);
   else await abandonAfter(read, { act: "reading", timeoutMs: READ_TIMEOUT_MS, signal });
@@ -61,15 +70,50 @@ function daemonOf(title: string, hostname: string): string {
     .replace(/^.*-(?=(?:standalonesession|standalonejob|taskexecutor|zookeeper)-)/, "");
 }
 
-async function* tail(
+async function* readFile(
   path: string,
-  { lines, isFollowing }: Selection,
+  { daemon, lines, isFollowing, signal }: Selection & { daemon: string; signal: AbortSignal },
+): AsyncGenerator<Entry> {
+  // -F continues with the new file after a rotation.
+  const argv = ["tail", "-n", `${lines}`, ...(isFollowing ? ["-F"] : []), "--", path];
+  let at: number | undefined;
+  for await (const text of outputOf(argv, signal)) {
+    // A line without a time, such as one of a stack trace, belongs to the one before it.
+    at = timeOf(text) ?? at;
+    yield { at, daemon, text };
+  }
+}
+
+async function* readJournal(
+  { name, kind, instance, systemd }: Unit,
+  { lines, isFollowing, signal }: Selection & { signal: AbortSignal },
+): AsyncGenerator<Entry> {
+  const daemon = `${kind}-${instance}`;
+  const command = ["journalctl", systemd.scope === "system" ? "--unit" : "--user-unit", name];
+  const argv = [...command, "--quiet", "--all", "--output=short-unix"];
+  // Without the right to read the journal, journalctl may succeed, and follow it in silence.
+  const { stdout } = await runTool([...argv, "--lines=1"], { timeoutMs: READ_TIMEOUT_MS, signal });
+  if (stdout === "") {
+    const text = `\`${
+      command.join(" ")
+    }\` shows this user no lines; that may need the group systemd-journal`;
+    return yield { at: undefined, daemon, text };
+  }
+  argv.push(`--lines=${lines}`, ...isFollowing ? ["--follow"] : []);
+  let at: number | undefined;
+  for await (const line of outputOf(argv, signal)) {
+    const [prefix = "", seconds] = /^(\d+\.\d+) \S+ \S+: /.exec(line) ?? [];
+    if (seconds) at = Math.floor(Number(seconds) * 1000);
+    yield { at, daemon, text: line.slice(prefix.length) };
+  }
+}
+
+async function* outputOf(
+  [program, ...args]: readonly string[],
   signal: AbortSignal,
 ): AsyncGenerator<string> {
-  // -F continues with the new file after a rotation.
-  const args = ["-n", `${lines}`, ...(isFollowing ? ["-F"] : []), "--", path];
   // deno-lint-ignore masterd/run-tool -- following a log has no time limit
-  const child = new Deno.Command("tail", { args, stdout: "piped", stderr: "piped", signal })
+  const child = new Deno.Command(program!, { args, stdout: "piped", stderr: "piped", signal })
     .spawn();
   const errors = new Response(child.stderr).text();
   yield* readLines(child.stdout);

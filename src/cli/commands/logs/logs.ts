@@ -16,6 +16,9 @@ import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts
 import { readRemoteLogs } from "./remote_logs.ts";
 import type { Options } from "../../options.ts";
 import { localCounterpart } from "../../without_ssh.ts";
+import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
+import { findUnits, type Unit } from "../../../hosts/units/unit.ts";
+import { kindOfData } from "../../../zookeeper_daemon/server_choice.ts";
 
 const DEFAULT_LINES = 100;
 /** With `--follow`, lines that arrive within this time are sorted. */
@@ -40,9 +43,12 @@ export async function logs(context: CommandContext): Promise<number> {
   let waiting: LogLine[] = [];
   const readAll = async (signal: AbortSignal) => {
     const reading = { show: (line: LogLine) => void waiting.push(line), signal };
-    const read = (host: Host) =>
+    const read = async (host: Host) =>
       host.isLocal
-        ? readLocalLogs({ host: host.name, logDir, selection }, reading)
+        ? readLocalLogs(
+          { host: host.name, logDir, units: await journalUnits(context), selection },
+          reading,
+        )
         : readRemoteLogs({ host, ssh, directories }, selection, reading);
     await Promise.all(hosts.map(async (host) => {
       await read(host).catch((error) => {
@@ -71,12 +77,23 @@ export async function logs(context: CommandContext): Promise<number> {
   });
 }
 
-/** The named hosts, or all hosts in conf/masters and conf/workers. The server of a witness may log to the journal only. */
+/** The daemon units of this host that write no log file: those of conf/systemd, and those of Apache ZooKeeper. */
+async function journalUnits(context: CommandContext): Promise<Unit[]> {
+  if (context.flink) return [];
+  const place = { ...findDirectories(context), environment: context.environment };
+  const server = await loadZooCfg(place.confDir, place).then(
+    (zooCfg) => kindOfData(zooCfg, place),
+    () => undefined,
+  );
+  return (await findUnits(place)).filter(({ kind, text }) =>
+    text === undefined || kind === "zookeeper" && server !== "embedded"
+  );
+}
+
+/** The named hosts, or all masters, workers and witnesses. */
 async function hostsFor(options: Options, confDir: string): Promise<SshHost[]> {
-  if (options.operands.length === 0) {
-    return [...(await loadSshHosts(confDir, ["masters", "workers"])).values()];
-  }
   const listed = await loadSshHosts(confDir);
+  if (options.operands.length === 0) return [...listed.values()];
   return options.operands.map((name) => {
     const host = parseHost(name);
     return listed.get(normalHost(host)) ?? { host };
