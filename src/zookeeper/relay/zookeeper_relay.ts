@@ -26,6 +26,8 @@ export interface RelayOptions {
   ensemble: ConnectString;
   /** The relay adds TLS to the connections. The credentials only close sessions: the program logs in itself. */
   access?: AccessSettings;
+  /** Replaces the advice about settings for a server that expects TLS, if no configuration was read. */
+  tlsAdvice?: string;
   /** The port on each loopback address; 0 for a free one. */
   port: number;
   logger: Logger;
@@ -222,7 +224,9 @@ export class ZooKeeperRelay implements AsyncDisposable {
       serverName: server.hostname,
       signal,
     });
-    if (error !== undefined) this.#warnOnce(error.message);
+    if (error === undefined) return;
+    const { tlsAdvice } = this.#options;
+    this.#warnOnce(tlsAdvice ? `${formatServer(server)} expects TLS: ${tlsAdvice}` : error.message);
   }
 
   /** The client may choose the silent host again. A slow network still gets the full time, at the last server. */

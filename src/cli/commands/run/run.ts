@@ -43,7 +43,7 @@ const STOP_TIMEOUT_MS = 90_000;
 /** Runs a program in the foreground, and closes its ZooKeeper sessions when it has died; returns its exit code. */
 export async function run(context: CommandContext): Promise<number> {
   const argv = context.options.list("") as Argv;
-  const { quorum, access } = await ensembleFrom(context);
+  const { quorum, access, tlsAdvice } = await ensembleFrom(context);
   context.limitTo?.({ sasl: access?.sasl !== undefined });
   const port = context.options.integer("zookeeper-port", 65535) ?? 0;
   const problem = await findProgramProblem(argv[0], { cwd: context.workingDirectory });
@@ -68,6 +68,7 @@ export async function run(context: CommandContext): Promise<number> {
   await using relay = openRelay({
     ensemble: parseConnectString(quorum),
     access,
+    tlsAdvice,
     port,
     logger,
     onSessions: () => attempt(() => record(NEW_SESSION_LIMIT_MS), logger),
@@ -111,13 +112,15 @@ export async function run(context: CommandContext): Promise<number> {
  */
 async function ensembleFrom(
   context: CommandContext,
-): Promise<{ quorum: string; access?: AccessSettings }> {
+): Promise<{ quorum: string; access?: AccessSettings; tlsAdvice?: string }> {
   const { options } = context;
   const given = options.parsed("zookeeper", parseQuorum)?.connectString;
   const hasDirectory = options.text("config-dir") !== undefined;
   // A configuration that is found by default may have the credentials of another ensemble.
   if (given !== undefined && !hasDirectory && options.list("property").length === 0) {
-    return { quorum: given };
+    const tlsAdvice = "add --config-dir with a configuration that has its key or certificates, " +
+      "because --zookeeper alone reads none";
+    return { quorum: given, tlsAdvice };
   }
   const { problems, ...loaded } = await readConfiguration(sourceFor(context));
   const { zookeeper } = loaded.configuration;
