@@ -31,6 +31,7 @@ import CONF_WORKERS from "../../conf/workers" with { type: "text" };
 import CONF_ZOO_CFG from "../../conf/zoo.cfg" with { type: "text" };
 import DOCS_README_MD from "../../docs/README.md" with { type: "text" };
 import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "text" };
+import DOCS_BACKUP_MD from "../../docs/backup.md" with { type: "text" };
 import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "text" };
 import DOCS_CONFIGURATION_MD from "../../docs/configuration.md" with { type: "text" };
 import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
@@ -184,6 +185,7 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "conf.example/zoo.cfg": CONF_ZOO_CFG,
   "docs/README.md": DOCS_README_MD,
   "docs/access-control.md": DOCS_ACCESS_CONTROL_MD,
+  "docs/backup.md": DOCS_BACKUP_MD,
   "docs/client-access.md": DOCS_CLIENT_ACCESS_MD,
   "docs/configuration.md": DOCS_CONFIGURATION_MD,
   "docs/disks.md": DOCS_DISKS_MD,
