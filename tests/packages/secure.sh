@@ -107,11 +107,11 @@ package() {
   for n in 1 2 3; do cat "${packages}/masterd_"*"_$(dpkg --print-architecture).deb" | on "${n}" 'cat >m.deb && dpkg --install m.deb' >/dev/null; done
   on 1 "masterd init host1 host2 --witness host3 --secure ${options} --command 'sleep infinity' && masterd deploy-cluster && masterd install-units"
   confines_servers /var/lib/masterd /etc/masterd
-  on 1 'cp /etc/masterd/zookeeper.pem . && echo damaged >/etc/masterd/zookeeper.pem'
-  fails_with 'would change zookeeper.pem' on 1 masterd deploy-cluster
-  on 1 'cat zookeeper.pem >/etc/masterd/zookeeper.pem'
   on 1 'echo kept | masterd state put entry && masterd migrate-zookeeper --to host && masterd stop-cluster' >/dev/null
-  on 1 'masterd secure --replace-key && masterd start-cluster --wait=180 && masterd doctor && masterd stop-cluster'
+  on 1 'cp /etc/masterd/zookeeper.pem old.pem && masterd secure --replace-key && masterd start-cluster --wait=180 && masterd doctor'
+  on 1 'cp /etc/masterd/zookeeper.pem new.pem && cp old.pem /etc/masterd/zookeeper.pem'
+  fails_with 'would change zookeeper.pem' on 1 masterd deploy-cluster
+  on 1 'cp new.pem /etc/masterd/zookeeper.pem && masterd stop-cluster'
   open_again /etc/masterd
   on 1 'masterd deploy-cluster && masterd start-cluster --wait=180 && pgrep -u masterd java' >/dev/null
   [[ "$(on 1 masterd state get entry)" == kept ]]

@@ -11,8 +11,6 @@ import { readConfiguration } from "../../config/read_configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
 import { isRefused, stateOf } from "../../diagnosis/ensemble/server_state.ts";
-import { loadCredentials } from "../../net/tls/files.ts";
-import type { AccessSettings } from "../../zookeeper/access/settings.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import type { HostCalls } from "../host_calls.ts";
@@ -73,7 +71,7 @@ async function requireAccepted(
   const { servers, tls } = (await readConfiguration(source)).configuration.zookeeper;
   const asked = await Promise.all(servers.map(async (server) => ({
     name: formatHostPort(server),
-    state: await stateOf(server, { tls: ifUsable(tls), limitMs: LIMIT_MS, signal }),
+    state: await stateOf(server, { tls, limitMs: LIMIT_MS, signal }),
   })));
   const obstacles = asked.filter((server) =>
     isOwnKey ? isRefused(server) : server.state.kind !== "unreachable"
@@ -89,16 +87,6 @@ async function requireAccepted(
     `That would change ${KEY_FILE} on ${names(hosts)}, and ZooKeeper is running with ` +
       `other credentials at ${names(obstacles)}. No configuration was changed. ${advice}`,
   );
-}
-
-/** A missing or damaged key would make the servers look unreachable. Without TLS, they refuse the connection. */
-function ifUsable(tls: AccessSettings["tls"]): AccessSettings["tls"] {
-  try {
-    if (tls) loadCredentials(tls);
-    return tls;
-  } catch {
-    return undefined;
-  }
 }
 
 function ownKeySum({ installation }: Operation): Promise<string | undefined> {
