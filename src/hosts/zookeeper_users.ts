@@ -67,14 +67,24 @@ export async function isServing(
 
 /** The replies to `srvr` of the servers that can have clients. */
 async function askServers(
+  zookeeper: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<string[]> {
+  const replies = await askWithin(ASK_LIMIT_MS, zookeeper, signal);
+  // Servers that are only slow must not be stopped under other clusters.
+  return replies.length > 0 ? replies : await askWithin(LIST_LIMIT_MS, zookeeper, signal);
+}
+
+async function askWithin(
+  timeoutMs: number,
   { servers, tls }: ZooKeeperConfiguration,
   signal: AbortSignal,
 ): Promise<string[]> {
-  const options = { openSocket: transport(tls).openSocket, timeoutMs: ASK_LIMIT_MS };
+  const options = { openSocket: transport(tls).openSocket, timeoutMs };
   const replies = await Promise.all(servers.map(({ host: hostname, port }) => {
     const request = async (signal: AbortSignal) =>
       await ask(await openServer({ hostname, port }, { ...options, signal }), "srvr", signal);
-    return abandonAfter(request, { act: "Asking", timeoutMs: ASK_LIMIT_MS, signal }).catch(
+    return abandonAfter(request, { act: "Asking", timeoutMs, signal }).catch(
       () => [],
     );
   }));
