@@ -89,7 +89,7 @@ export class Replica {
   get status(): DrbdStatus {
     const facts = this.#observe();
     const problems = [...this.#setup.problems, ...this.#misplacement];
-    const hasOwnChanges = this.#data.isRead && this.#generations!.left !== undefined;
+    const hasOwnChanges = facts.generations?.left !== undefined;
     const mounts = this.#mounts.own;
     const problem = this.#isServing(facts.state) && facts.state.disk === "UpToDate"
       ? undefined
@@ -385,8 +385,15 @@ export class Replica {
     if (!isInSync(state)) this.#sync = {};
     if (!hasData(state)) this.#data = {};
     this.#state = state;
-    const generation = this.#data.isRead ? this.#generations!.current : undefined;
-    const facts = { host, state, record: this.#record, newest: this.#newest, hasProof, generation };
+    const generations = this.#data.isRead ? this.#generations : undefined;
+    const facts = {
+      host,
+      state,
+      record: this.#record,
+      newest: this.#newest,
+      hasProof,
+      generations,
+    };
     return { ...facts, newest: this.#newest = this.#rules.newestRecord(facts) };
   }
 

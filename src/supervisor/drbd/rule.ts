@@ -53,8 +53,8 @@ export interface ReplicaFacts {
   newest?: ReplicaRecord;
   /** See `keepsProof()`. */
   hasProof: boolean;
-  /** Absent until it has been read after a resynchronization. */
-  generation?: string;
+  /** Absent until they have been read after a resynchronization. */
+  generations?: Generations;
 }
 
 export type Verdict =
@@ -78,10 +78,12 @@ export function mayPromote(facts: ReplicaFacts): Verdict {
 }
 
 /** DRBD fills a new disk from any replica, and then calls both `UpToDate`. */
-export function refuseGeneration({ newest, generation }: ReplicaFacts): Verdict | undefined {
+export function refuseGeneration({ newest, generations }: ReplicaFacts): Verdict | undefined {
   if (!newest?.stale?.length) return undefined;
-  if (generation === undefined) return { kind: "refused", why: "unread" };
-  if (newest.stale.includes(generation)) return { kind: "refused", why: "stale", record: newest };
+  if (generations === undefined) return { kind: "refused", why: "unread" };
+  if (newest.stale.includes(generations.current)) {
+    return { kind: "refused", why: "stale", record: newest };
+  }
 }
 
 /** The verdict if the peer is absent, or were lost now. */
@@ -134,13 +136,15 @@ export function keepsProof(before: ReplicaState | undefined, state: ReplicaState
 
 /** What a host remembers, also through a reboot. It only ever forbids what the record in ZooKeeper would allow. */
 export function newestRecord(
-  { host, state, record, newest }: Omit<ReplicaFacts, "hasProof">,
+  { host, state, record, newest, generations }: Omit<ReplicaFacts, "hasProof">,
   seen = record,
 ): ReplicaRecord | undefined {
   const lead = (seen?.serial ?? -1) - (newest?.serial ?? 0);
   let next = lead > 0 || lead === 0 && excludes(seen!, host) ? seen : newest;
   if (next === undefined) return undefined;
   const stale = new Set((lead === 0 ? [newest, seen] : [next]).flatMap((one) => one?.stale ?? []));
+  // A leader without a disk cannot tell whether its peer has begun a new generation.
+  if (next.only === host && generations?.left) stale.add(generations.left);
   // Its leader may have died before it could record that it has left this generation.
   const diskOfOnly = next.only === host ? state.disk : isConnected(state) && state.peerDisk;
   if (next.generation && diskOfOnly === "Inconsistent") stale.add(next.generation);

@@ -55,6 +55,8 @@ export class Model {
   hasReplacedOnlyDisk = false;
   /** A leader has lost its disk just after a resynchronization, before it has read its generation. */
   #hasMissedGeneration = false;
+  /** The only current disk was replaced before a record has named a stale generation. */
+  #needsWatchedCopy = false;
   #wasForced = false;
   #calls: Call[] = [];
   readonly #backups: StoredRecord[] = [{}];
@@ -377,6 +379,8 @@ export class Model {
     const isRecorded = isOnly && !this.#hasMissedGeneration;
     if (!isRecorded && !this.acknowledged.isSubsetOf(device.peer.data)) return;
     this.hasReplacedOnlyDisk ||= isOnly;
+    const { generation } = this.#backups.at(-1)!.record ?? {};
+    this.#needsWatchedCopy ||= isOnly && generation === device.peer.generations.current;
     device.replaceDisk();
   }
 
@@ -389,6 +393,7 @@ export class Model {
   /** Assumes that a standby notices when a primary that had lost its disk has caught up. */
   #finishResync(host: Host): void {
     const { device, daemon } = host;
+    if (this.#needsWatchedCopy && !this.#watchCopy()) return;
     const source = device.disk === "Inconsistent" ? this.#peerOf(host) : host;
     if (source.device.peer.role !== "Primary") return device.finishResync();
     if (!source.daemon || !daemon) return;
@@ -396,6 +401,16 @@ export class Model {
     device.finishResync();
     source.device.finishResync();
     source.newest = source.daemon.replica.status.record;
+  }
+
+  /** Assumes that the masters run while DRBD fills a new disk, as the manual advises. */
+  #watchCopy(): boolean {
+    if (this.hosts.some(({ daemon }) => !daemon || daemon.busy.has("save"))) return false;
+    for (const host of this.hosts) {
+      host.daemon!.replica.see(this.node.record);
+      host.newest = host.daemon!.replica.status.record;
+    }
+    return true;
   }
 
   /** Assumes that both hosts have seen the last record. */

@@ -78,7 +78,7 @@ const WEAKENED: Record<string, Partial<typeof RULES>> = {
       RULES.mayPromote({ ...facts, hasProof: facts.state.disk === "UpToDate" }),
   },
   "the stale generations": {
-    mayPromote: (facts) => RULES.mayPromote({ ...facts, generation: "unrecorded" }),
+    mayPromote: (facts) => RULES.mayPromote({ ...facts, generations: { current: "unrecorded" } }),
   },
   "the end of the proof at a detach": { keepsProof: () => true },
   "the rule that a peer without a disk is absent": {
@@ -284,6 +284,17 @@ Deno.test("both hosts wait for an operator after the only current disk was repla
       assert.ok(serving(model), masters);
     }
   }
+});
+
+Deno.test("a standby remembers that a leader without a disk has fallen behind it", async () => {
+  const [model, a, b] = await healthy();
+  model.faults.failDisk(a);
+  await model.settle();
+  model.hosts.forEach(model.faults.powerCut);
+  b.device.replaceDisk();
+  await model.settle({ ...model.repairs, finishResync: model.progress.finishResync });
+  await model.settle();
+  for (const { daemon } of [a, b]) assert.match(daemon!.replica.defect!.reason, /lacks the writes/);
 });
 
 Deno.test("a new disk of the stale replica needs no operator, also if no master sees its copy", async () => {
