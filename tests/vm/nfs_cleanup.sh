@@ -1,7 +1,6 @@
 #!/usr/bin/env bash
-# Times the steps of the cleanup of examples/nfs, while a client writes as fast as it can. masterd does not run, because
-# its start in a guest would dominate the result. Needs root, two cores, and the image of image.sh.
-#   unshare --net --mount tests/vm/nfs_cleanup.sh
+# A part of run.sh: times the cleanup of examples/nfs, while a client writes as fast as it can. masterd does not run,
+# because its start in a guest would dominate the result.
 set -euo pipefail
 # shellcheck source=tests/vm/guests.sh
 source tests/vm/guests.sh

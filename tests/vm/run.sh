@@ -1,12 +1,12 @@
 #!/usr/bin/env bash
 # Runs the tests that need their own kernel, in virtual machines, with dist/masterd or MASTERD_BIN. Needs root.
 # It also needs two idle cores: in a guest that gets less than half a core, the guards of masterd look frozen.
-#   run.sh [watchdog|ipmi|bond|nfs|unit_kinds|drbd|fencing|lvm]...
+#   run.sh [watchdog|ipmi|bond|nfs|nfs_cleanup|unit_kinds|drbd|fencing|lvm]...
 # DEBIAN=13 selects the system of the guests. Their kernel is always from the packages of this machine.
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
-readonly PARTS=(watchdog ipmi bond nfs unit_kinds drbd fencing lvm)
+readonly PARTS=(watchdog ipmi bond nfs nfs_cleanup unit_kinds drbd fencing lvm)
 [[ "$*" != --list ]] || exec printf '%s\n' "${PARTS[@]}"
 ((EUID == 0)) || { echo "tests/vm/run.sh needs root" >&2 && exit 1; }
 # Longer than a wait of guests.sh, whose message is more precise.
@@ -22,7 +22,7 @@ main() {
   done
   tools/apt.sh curl=curl ip=iproute2 ssh=openssh-client mmdebstrap=mmdebstrap \
     mkfs.ext4=e2fsprogs pgrep=procps
-  [[ "$*" == @(drbd|fencing|lvm) ]] || tools/apt.sh qemu-system-x86_64=qemu-system-x86
+  [[ "$*" == @(nfs_cleanup|drbd|fencing|lvm) ]] || tools/apt.sh qemu-system-x86_64=qemu-system-x86
   [[ " $* " != *" drbd "* ]] || tools/apt.sh psql=postgresql-client jq=jq
   tests/vm/image.sh
   for part; do stage "${part}" unshare --net --mount "tests/vm/${part}.sh"; done
