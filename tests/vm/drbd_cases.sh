@@ -98,16 +98,6 @@ case_crash_with_link() {
   start_guest "${leader}"
 }
 
-# The command exits with 69 unless the master answers within a second, which a busy guest can miss.
-promote_standby() { # [--force]
-  local status
-  for _ in 1 2 3; do
-    on "${standby}" "cd /opt/masterd; $(page "promote-replica${1:+ $1}")" && return || status=$?
-    ((status == 69)) || break
-  done
-  return "${status}"
-}
-
 # The service must wait for the leader, and must then return without the link.
 lose_only_replica() { # [COMMAND TO RUN MEANWHILE]...
   lose_guest "${leader}"
@@ -153,7 +143,7 @@ case_resync_then_leader() {
   repair_link
   await status_has 'any(..; .connection? == "SyncTarget" and .syncedPercent != null)'
   expect_degraded
-  lose_only_replica refused Inconsistent promote_standby --force
+  lose_only_replica refused Inconsistent on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
   on "${standby}" drbdsetup disk-options 0 --resync-rate=50M
 }
 
@@ -172,7 +162,7 @@ case_operations() {
   refused 'is not in maintenance' masterd maintenance on "host${leader}"
   refused 'No failover is possible' run ./masterd rolling-restart
   masterd pause >/dev/null
-  refused 'failovers are paused' promote_standby --force
+  refused 'failovers are paused' on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
   masterd resume >/dev/null
   is_primary "${leader}"
   expect_recovery
@@ -244,10 +234,10 @@ case_forced_promotion() {
   expect_degraded
   lose_guest "${leader}"
   expect_no_takeover
-  not promote_standby &>"${work}/promote.log"
+  not on "${standby}" "cd /opt/masterd; $(page promote-replica)" &>"${work}/promote.log"
   grep -Eq 'since [0-9]{4}' "${work}/promote.log"
   not is_primary "${standby}"
-  promote_standby --force
+  on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"
   expect_takeover
   give_up_lost_writes 'forced promotion'
   not grep -qFf "${work}/lost" "${work}/replicated"

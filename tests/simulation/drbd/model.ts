@@ -53,7 +53,7 @@ export class Model {
   acknowledged = new Set<number>();
   /** An operator has replaced the disk that the last record names alone. */
   hasReplacedOnlyDisk = false;
-  /** A leader has lost its disk just after a resynchronization, before it has read its generation. */
+  /** A leader has not read or recorded its generation during a whole resynchronization. */
   #hasMissedGeneration = false;
   /** The only current disk was replaced before a record has named a stale generation. */
   #needsWatchedCopy = false;
@@ -395,6 +395,9 @@ export class Model {
     const { device, daemon } = host;
     if (this.#needsWatchedCopy && !this.#watchCopy()) return;
     const source = device.disk === "Inconsistent" ? this.#peerOf(host) : host;
+    const { only, generation } = this.node.record ?? {};
+    this.#hasMissedGeneration ||= source !== host && device.isLinked && only === source.name &&
+      source.device.role === "Primary" && generation !== source.device.generations.current;
     if (source.device.peer.role !== "Primary") return device.finishResync();
     if (!source.daemon || !daemon) return;
     source.daemon.replica.see(this.node.record);

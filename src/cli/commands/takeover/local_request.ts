@@ -60,6 +60,7 @@ interface Request extends Attempt {
   obstacleOf?: (status: MasterStatus) => string | undefined;
 }
 
+const ATTEMPTS = 3;
 const DEFAULT_TIMEOUT_MS = 120_000;
 
 export const NO_MASTER: Result = {
@@ -89,11 +90,15 @@ export async function findLocalMaster(
   { configuration, signal }: Attempt,
 ): Promise<{ master?: AnsweringMaster; snapshot: ClusterSnapshot }> {
   await using cluster = await ClusterCollector.open(configuration, { signal });
-  const snapshot = await cluster.collect({ limitMs: NODE_LIMIT_MS, signal });
-  const masters = answering(snapshot);
   const isLocal = localHostTest();
-  const resolved = await resolveLocalNames(masters.map(({ host }) => host));
-  return { master: masters.find(({ host }) => isLocal(host) || resolved.has(host)), snapshot };
+  for (let attempt = 1;; attempt++) {
+    const snapshot = await cluster.collect({ limitMs: NODE_LIMIT_MS, signal });
+    const masters = answering(snapshot);
+    const resolved = await resolveLocalNames(masters.map(({ host }) => host));
+    const master = masters.find(({ host }) => isLocal(host) || resolved.has(host));
+    // The master of a busy host can answer late.
+    if (master || attempt === ATTEMPTS) return { master, snapshot };
+  }
 }
 
 /** Sends the request, and waits until the master serves. */
