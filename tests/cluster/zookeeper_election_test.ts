@@ -5,7 +5,7 @@
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
-import { until } from "../support/until.ts";
+import { until, type UntilOptions } from "../support/until.ts";
 import { InitCluster } from "./hosts/cluster.ts";
 import { run } from "./systems.ts";
 
@@ -13,15 +13,12 @@ import { run } from "./systems.ts";
 const LONG_INIT_LIMIT = "sed -i 's/^initLimit=.*/initLimit=2400/' conf/zoo.cfg";
 /** Less than the time after which the kernel gives up a connection attempt. */
 const RECOVERY = { limitMs: 60_000 };
+const START = { limitMs: 300_000, intervalMs: 1000 };
 const SERVES = "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
 
 Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, async (test) => {
   await using network = await Network.start({ hosts: 3 });
-  const cluster = await InitCluster.start(network, {
-    program: Deno.env.get("MASTERD_TEST_BINARY"),
-    initOptions: ["--no-workers"],
-    beforeStart: LONG_INIT_LIMIT,
-  });
+  const cluster = await startWithOneWinner(network);
   const { hosts } = cluster;
   await cluster.whole();
   await muteLeaderPorts(hosts, "add");
@@ -30,7 +27,7 @@ Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, a
   const others = hosts.filter((host) => host !== lost);
   async function recovers(): Promise<void> {
     await muteLeaderPorts(others, "del");
-    await until(() => Promise.all(others.map((host) => run(host, SERVES))), Boolean, RECOVERY);
+    await serving(others, RECOVERY);
     await cluster.leader(lost);
   }
 
@@ -46,6 +43,34 @@ Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, a
     await recovers();
   });
 });
+
+/**
+ * Of three servers that start at once, two can win, one after the other. The first then stays outside the quorum for
+ * `initLimit`. That costs no service, but the test needs all servers. So one of them joins after the election.
+ */
+async function startWithOneWinner(network: Network): Promise<InitCluster> {
+  const [last, ...voters] = network.hosts;
+  async function muteVotes(verb: "add" | "del"): Promise<void> {
+    for (const end of ["sport", "dport"]) {
+      await last!.root("ip", "rule", verb, "ipproto", "tcp", end, "3888", "blackhole");
+    }
+  }
+  await muteVotes("add");
+  const [cluster] = await Promise.all([
+    InitCluster.start(network, {
+      program: Deno.env.get("MASTERD_TEST_BINARY"),
+      // The checks would find the closed port.
+      initOptions: ["--no-workers", "--skip-checks"],
+      beforeStart: LONG_INIT_LIMIT,
+    }),
+    serving(voters, START).then(() => muteVotes("del")),
+  ]);
+  return cluster;
+}
+
+async function serving(hosts: readonly Host[], options: UntilOptions): Promise<void> {
+  await until(() => Promise.all(hosts.map((host) => run(host, SERVES))), Boolean, options);
+}
 
 /** Votes still arrive, but no follower can connect. */
 async function muteLeaderPorts(hosts: readonly Host[], verb: "add" | "del"): Promise<void> {
