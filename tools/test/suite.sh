@@ -169,6 +169,8 @@ campaign_stages() {
 
 operation_stages() {
   local cluster=()
+  # Deno starts files before directories. These would start last, and leave the cores idle at the end.
+  local long=(tests/shell/{secure,shipped_zookeeper}_test.ts)
   local directories=(tests/flink tests/recipes tests/integration/cli tests/browser tests/shell)
   # Most containers do not allow network namespaces, which only the cluster tests need.
   if tests/support/hosts/can_make_hosts.sh; then
@@ -181,7 +183,7 @@ operation_stages() {
   else
     stage "cluster tests" sh -c 'echo "Not run, because this machine does not allow network namespaces"; false'
   fi
-  deno_tests "cluster, Flink, recipe, command line, browser and script tests" "${cluster[@]}" "${directories[@]}"
+  deno_tests "cluster, Flink, recipe, command line, browser and script tests" "${cluster[@]}" "${long[@]}" "${directories[@]}"
 }
 
 simulation_stage() {
