@@ -25,7 +25,7 @@ trap 'interrupt 143' TERM
 # A run that these have shortened, eased or pointed at another build must not count as passed.
 forget_test_options() {
   unset ADVICE BUSY CASES EARLIER FAILOVER_{MS,S,TIME} FENCED FORMS INIT_OPTIONS LOAD_MINUTES MASTERD_BIN PACKAGES ROUNDS ROWS SEED \
-    SLOWDOWN STEPS UPGRADE_{FROM,TO,TOKEN} WITHOUT_{JARS,KEY,MEMBERS}
+    SLOWDOWN STEPS UPGRADE_{FROM,TO,TOKEN} WITHOUT_{JARS,KEY,MEMBERS,TEMPLATES}
 }
 
 stage() { # NAME COMMAND...
