@@ -140,7 +140,7 @@ async function restartAll(cluster: Cluster, host: number): Promise<void> {
   }
   await cluster.run("./masterd rolling-restart", {
     host,
-    effect: { isRestarted: cluster.setup.hasCommand, isQuiet: release === "current" },
+    effect: { isRestarted: cluster.setup.hasCommand, isQuiet },
   });
 }
 
