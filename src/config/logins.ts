@@ -6,9 +6,12 @@ import { normalHost } from "../net/locality.ts";
 export type SshHost = Login & { readonly host: string };
 
 /** Reads the hosts in conf/masters, conf/workers and conf/witnesses with their ssh logins, by `normalHost()`, if these exist. */
-export async function loadSshHosts(confDir: string): Promise<Map<string, SshHost>> {
+export async function loadSshHosts(
+  confDir: string,
+  files = ["masters", "workers", "witnesses"],
+): Promise<Map<string, SshHost>> {
   const hosts = new Map<string, SshHost>();
-  for (const name of ["masters", "workers", "witnesses"]) {
+  for (const name of files) {
     const found = await findConfFile(
       confDir,
       name === "workers" ? await workersFile(confDir) : name,

@@ -84,3 +84,16 @@ Deno.test("masterd logs --follow prints new lines of a local and a remote host, 
   process.signal("SIGINT");
   assert.equal((await process.ends()).code, 130);
 });
+
+Deno.test("masterd logs fails for an unreachable witness only if it is named", async () => {
+  const { home, ssh } = await createHome();
+  await using _ = home;
+  const files = { masters: "localhost:8081\n", workers: "", witnesses: "dark\n" };
+  for (const [name, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${home.homeDir}/conf/${name}`, text);
+  }
+  const all = home.startBy(ssh, "logs");
+  assert.equal((await all.ends()).code, 0);
+  assert.match(all.text, /Cannot read the logs of dark/);
+  assert.equal((await home.startBy(ssh, "logs", "dark").ends()).code, 1);
+});

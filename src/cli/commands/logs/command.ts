@@ -18,7 +18,7 @@ export const LOGS: Declaration = {
     "",
     "Exit codes:",
     "   0  success; with --follow: standard output was closed",
-    "   1  the logs of a host cannot be read; those of the others are printed",
+    "   1  the logs of a master, worker or given host cannot be read; those of the others are printed",
     "  78  invalid configuration",
   ],
   options: {

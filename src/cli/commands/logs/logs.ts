@@ -38,6 +38,10 @@ export async function logs(context: CommandContext): Promise<number> {
   const ssh = { ...sshSettings(sshOptions, context.environment), onFailure: counterpart.onFailure };
   // The local host is read once, whatever its names.
   const hosts = distinctHosts(await locateHosts(await hostsFor(options, directories.confDir)));
+  // Scripts rely on the exit code, which has never depended on a witness that they do not name.
+  const needed = await loadSshHosts(directories.confDir, ["masters", "workers"]);
+  const isNeeded = ({ name }: Host): boolean =>
+    options.operands.length > 0 || needed.has(normalHost(name));
   const format = options.flag("json") ? logLineJson : formatLogLine;
   let exitCode = EXIT_OK;
   let waiting: LogLine[] = [];
@@ -56,7 +60,7 @@ export async function logs(context: CommandContext): Promise<number> {
         context.printError(
           `masterd: Cannot read the logs of ${host.name}: ${describeError(error)}`,
         );
-        exitCode = EXIT_FAILED;
+        if (isNeeded(host)) exitCode = EXIT_FAILED;
       });
     }));
   };
