@@ -1,5 +1,5 @@
 import process from "node:process";
-import { abortable } from "../../base/async/abortable.ts";
+import { abandonAfter, abortable, isTimeoutError } from "../../base/async/abortable.ts";
 import {
   CHECKS_CLIENT_CERTIFICATES,
   closedInHandshake,
@@ -148,6 +148,28 @@ async function connectWithNode(
     if (transport === undefined) handshake.finally(() => socket.close()).catch(() => {});
     else socket.close();
     const isRefused = (error as { code?: string } | undefined)?.code === "ECONNREFUSED";
-    throw isRefused ? new Deno.errors.ConnectionRefused("Connection refused") : error;
+    throw isRefused ? await findNetworkError({ hostname: address, port }, options) : error;
+  }
+}
+
+/** A refusal takes one round trip, while the kernel searches for a missing host for three seconds. */
+const REFUSAL_LIMIT_MS = 500;
+
+/**
+ * node:net of Deno 2.6 reports each failure to connect as a refusal, which would prove that the host is up.
+ * Deno's own client names the cause, so it repeats the attempt.
+ */
+async function findNetworkError(
+  server: { hostname: string; port: number },
+  { signal, openTcp = connectTcp }: ConnectOptions,
+): Promise<unknown> {
+  try {
+    const knock = async (signal: AbortSignal) => (await openTcp({ ...server, signal })).close();
+    await abandonAfter(knock, { act: "Connecting", timeoutMs: REFUSAL_LIMIT_MS, signal });
+    // The server has started meanwhile.
+    return new Deno.errors.ConnectionRefused("Connection refused");
+  } catch (error) {
+    if (!isTimeoutError(error)) return error;
+    return Object.assign(new Error("No route to host"), { code: "EHOSTUNREACH" });
   }
 }

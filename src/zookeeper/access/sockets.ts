@@ -12,6 +12,7 @@ import { abandonAfter, abortable } from "../../base/async/abortable.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { TlsClientSettings } from "../../net/tls/connect.ts";
 import { TlsError } from "../../net/tls/errors.ts";
+import { systemErrorCode } from "../../os/error_code.ts";
 import { sharedKeyOf } from "./settings.ts";
 
 type Target = Parameters<OpenSocket>;
@@ -55,7 +56,9 @@ export function transport(tls: TlsClientSettings | undefined): Transport {
   if (tls === undefined) return { openSocket: openTcpSocket, explainClose };
   const openSocket: OpenSocket = (...target) =>
     open(target, tls).catch(async (error) => {
-      if (target[1].signal.aborted || UNREACHABLE.test(`${error?.name} ${error?.code}`)) {
+      if (
+        target[1].signal.aborted || UNREACHABLE.test(`${error?.name} ${systemErrorCode(error)}`)
+      ) {
         throw error;
       }
       // The runtimes have many errors for a connection that ends during the handshake.

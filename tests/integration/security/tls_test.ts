@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { abandonAfter } from "../../../src/base/async/abortable.ts";
+import { isSilence } from "../../../src/net/connect.ts";
 import { connectTls, type TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { CHECKS_CLIENT_CERTIFICATES } from "../../../src/net/tls/errors.ts";
 import { parseCertificate, readCredentials } from "../../../src/net/tls/files.ts";
@@ -11,6 +12,7 @@ import {
   createCertificate,
   openssl,
 } from "../../support/certificates.ts";
+import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 
@@ -259,6 +261,19 @@ test("keys that the runtime cannot use are called unsupported, not damaged", asy
   const { certFile, keyFile } = await issue("cut");
   await Deno.writeTextFile(keyFile, (await Deno.readTextFile(keyFile)).replace(/\n.{64}/, ""));
   assert.throws(() => readCredentials({ certFile, keyFile }), /is damaged/);
+});
+
+test("TLS tells a closed port from a missing host", async ({ caFile }) => {
+  const address = { address: "127.0.0.1", port: freePort(), serverName: "localhost" };
+  const failWith = (error: Error) =>
+    connectTls(address, {
+      caFile,
+      openTcp: () => Promise.reject(error),
+      signal: AbortSignal.timeout(30_000),
+    });
+  const { ConnectionRefused } = Deno.errors;
+  await assert.rejects(failWith(new ConnectionRefused()), ConnectionRefused);
+  await assert.rejects(failWith(new Error("No route to host (os error 113)")), isSilence);
 });
 
 test("TLS stops a writer whose peer does not read, in both directions", async ({ caFile, issue }) => {
