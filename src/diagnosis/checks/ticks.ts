@@ -7,6 +7,7 @@ import { grantedTimeoutMs, openServer, type OpenSocket, type Server } from "#zoo
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
+import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { ask, transport } from "../../zookeeper/access/sockets.ts";
 import { answering, type ClusterSnapshot, type TickConflict, type TickTime } from "../snapshot.ts";
 
@@ -15,8 +16,10 @@ const LIMIT_MS = 5000;
 /** Leaves out the masters and servers that do not answer, which have findings of their own. */
 export async function findTickConflict(
   snapshot: Pick<ClusterSnapshot, "masters" | "servers">,
-  { zookeeper, signal }: {
+  { zookeeper, settings, signal }: {
     zookeeper: Pick<ZooKeeperConfiguration, "servers" | "tls" | "tickTimeMs">;
+    /** Of this host's zoo.cfg. */
+    settings?: ZooCfg["settings"];
     signal: AbortSignal;
   },
 ): Promise<TickConflict | undefined> {
@@ -31,7 +34,7 @@ export async function findTickConflict(
     const name = formatHostPort({ host, port });
     if (snapshot.servers?.find((one) => one.name === name)?.state.kind !== "serving") return [];
     const ms = await abandonAfter(
-      (signal) => readTickMs({ hostname: host, port }, { assumedMs, openSocket, signal }),
+      (signal) => readTickMs({ hostname: host, port }, { assumedMs, settings, openSocket, signal }),
       { act: "Asking for the tick time", timeoutMs: LIMIT_MS, signal },
     ).catch(() => assumedMs);
     return ms > assumedMs ? [{ name, ms }] : [];
@@ -43,16 +46,30 @@ export async function findTickConflict(
 }
 
 /**
- * Few servers allow `conf`, but by default all grant sessions of 2 to 20 ticks. Operators raise either limit, so the
- * lower estimate counts. Ticks below `assumedMs` may be returned as that.
+ * Few servers allow `conf`, but by default all grant sessions of 2 to 20 ticks. A limit that zoo.cfg sets says nothing
+ * about the ticks, and `init` sets the upper one. The others must all be too long, because the server may have another
+ * file. Then the highest estimate counts, so that the advice is safe. Shorter or unknown ticks may be returned as `assumedMs`.
  */
 async function readTickMs(
   server: Server,
-  { assumedMs, ...access }: { assumedMs: number; openSocket: OpenSocket; signal: AbortSignal },
+  { assumedMs, settings, ...access }: {
+    assumedMs: number;
+    settings: ZooCfg["settings"] | undefined;
+    openSocket: OpenSocket;
+    signal: AbortSignal;
+  },
 ): Promise<number> {
-  const ms = Math.floor(await grantedTimeoutMs(server, 2 * assumedMs, access) / 2);
-  if (ms <= assumedMs) return ms;
+  const shortestMs = await grantedTimeoutMs(server, 2 * assumedMs, access);
+  if (shortestMs <= 2 * assumedMs) return assumedMs;
   const socket = await openServer(server, { ...access, timeoutMs: LIMIT_MS });
   const exact = /^tickTime=(\d{1,9})$/m.exec(await ask(socket, "conf", access.signal))?.[1];
-  return exact ? Number(exact) : Math.floor(await grantedTimeoutMs(server, 20 * ms, access) / 20);
+  if (exact) return Number(exact);
+  // More than ten times the lower limit is no default either.
+  const longestMs = await grantedTimeoutMs(server, 11 * shortestMs, access);
+  const isSet = (key: string, ms: number): boolean => Number(settings?.get(key)) === ms;
+  const estimates = [
+    ...isSet("minSessionTimeout", shortestMs) ? [] : [shortestMs / 2],
+    ...isSet("maxSessionTimeout", longestMs) || longestMs > 10 * shortestMs ? [] : [longestMs / 20],
+  ].map(Math.floor);
+  return estimates.every((ms) => ms > assumedMs) ? Math.max(assumedMs, ...estimates) : assumedMs;
 }

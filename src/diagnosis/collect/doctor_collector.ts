@@ -2,6 +2,7 @@ import { poll } from "../../base/async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { localHostTest } from "../../config/local_host.ts";
+import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { collectStatus } from "../cluster_status.ts";
 import { ClusterCollector } from "./cluster_collector.ts";
 import { checkHost } from "../checks/host.ts";
@@ -28,13 +29,19 @@ export async function collectEverything(
   ]);
   const isLocal = localHostTest();
   const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
+  // The check of this host reports an invalid file.
+  const zooCfg = await loadZooCfg(configuration.confDir, options).catch(() => undefined);
   return {
     ...snapshot,
     election: withCheck(snapshot.election, check),
     masters,
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
-    tickConflict: await findTickConflict(snapshot, { ...configuration, signal }),
+    tickConflict: await findTickConflict(snapshot, {
+      ...configuration,
+      settings: zooCfg?.settings,
+      signal,
+    }),
     host: await checkHost(loaded, masters, options),
   };
 }

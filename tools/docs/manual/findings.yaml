@@ -760,7 +760,7 @@ Configuration:
     meaning: >-
       A running ZooKeeper server has longer ticks than a master assumes, so leases are unsafe. Only
       `doctor` checks this. Unless the server allows the command `conf`, it infers the ticks from the
-      limits for sessions.
+      limits for sessions that `zoo.cfg` does not set.
     remedy: >-
       Raise `masterd.zookeeper.tick-time`, or [shorten the ticks](several-hosts.md#failover-time).
   configuration-differs:

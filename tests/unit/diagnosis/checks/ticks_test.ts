@@ -6,7 +6,11 @@ import { testTimeout } from "../../../support/test_timeout.ts";
 import { withStandby } from "../../../support/examples/snapshots.ts";
 
 /** The leader reports no tick time, like a master of 0.5.0. This host and the server have 1000 ms by default. */
-async function conflict(standbyMs: number, settings: Partial<ServerSettings>): Promise<unknown> {
+async function conflict(
+  standbyMs: number,
+  settings: Partial<ServerSettings>,
+  zooCfg: Record<string, string> = {},
+): Promise<unknown> {
   await using server = await EmbeddedServer.start({
     settings: { tickTimeMs: 1000, allowedWords: new Set(["srvr"]), ...settings },
   });
@@ -17,6 +21,7 @@ async function conflict(standbyMs: number, settings: Partial<ServerSettings>): P
     servers: [{ name: server.address, state: { kind: "serving", mode: "standalone" } }],
   }, {
     zookeeper: { servers: [{ host: "127.0.0.1", port: server.port }], tickTimeMs: 1000 },
+    settings: new Map(Object.entries(zooCfg)),
     signal: testTimeout(),
   });
   return found && [found.servers[0]!.ms, ...found.masters.map(({ name }) => name)];
@@ -41,4 +46,19 @@ Deno.test("findTickConflict() does not take raised session limits for long ticks
     allowedWords: new Set(["conf"]),
   };
   assert.equal(await conflict(1000, both), undefined);
+});
+
+Deno.test("findTickConflict() infers nothing from the limits that zoo.cfg sets", async () => {
+  const [server, zooCfg] = [{ maxSessionTimeoutMs: 40_000 }, { maxSessionTimeout: "40000" }];
+  for (const ms of [3000, 9000]) {
+    const raised = { ...zooCfg, minSessionTimeout: `${ms}` };
+    assert.equal(await conflict(1000, { ...server, minSessionTimeoutMs: ms }, raised), undefined);
+  }
+  const lowered = { tickTimeMs: 2000, maxSessionTimeoutMs: 10_000 };
+  assert.deepEqual(await conflict(2000, lowered, { maxSessionTimeout: "10000" }), [2000, "a:8081"]);
+});
+
+Deno.test("findTickConflict() reports the full ticks of a server with a lowered maxSessionTimeout", async () => {
+  const server = { tickTimeMs: 3000, maxSessionTimeoutMs: 40_000 };
+  assert.deepEqual(await conflict(3000, server), [3000, "a:8081"]);
 });
