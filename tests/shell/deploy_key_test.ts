@@ -39,3 +39,23 @@ Deno.test("while a server runs, deploy-cluster.sh gives hosts no other key than 
   assert.match(await deploy(old, "--partial", "--force"), refusal);
   assert.equal(await Deno.readTextFile(deployment.on("n1", KEY)), current);
 });
+
+Deno.test("a rollback restores revoked tokens only with --force", async () => {
+  await using deployment = await Deployment.create("n1");
+  const [old, renewed] = ["ann operate 0123456789abcdef\n", "ann operate fedcba9876543210\n"];
+  await deployment.write("conf/flink-conf.yaml", "masterd.token-file: conf/tokens\n");
+  const deploy = async (tokens: string, ...args: string[]): Promise<string> => {
+    await deployment.write("conf/tokens", tokens);
+    const { code, errors } = await deployment.run(...args);
+    return `${code} ${errors}`;
+  };
+  const deployed = (): Promise<string> => Deno.readTextFile(deployment.on("n1", "conf/tokens"));
+  assert.match(await deploy(renewed + old), /^0/);
+  assert.match(await deploy(renewed), /^0/);
+  assert.match(await deploy(renewed, "--rollback"), /^1 .*revoked tokens valid again on n1/s);
+  assert.equal(await deployed(), renewed);
+  assert.match(await deploy(renewed, "--rollback", "--force"), /^0/);
+  assert.equal(await deployed(), renewed + old);
+  assert.match(await deploy(renewed, "--rollback"), /^0/);
+  assert.equal(await deployed(), renewed);
+});

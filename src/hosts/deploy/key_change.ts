@@ -2,19 +2,24 @@
  * Keeps deployments from changing the key under running ZooKeeper servers. Open connections would survive, so the
  * cluster would look healthy until a master reconnects. The servers are asked over the network: they may belong to
  * another installation, and a host that has a wrong key must be able to get theirs.
+ * A rollback must not undo the replacement of tokens either.
  * @module
  */
-import { join } from "node:path";
+import { join, relative } from "node:path";
+import { readSecretFile } from "../../auth/secret_file.ts";
+import { TOKEN_ROLES, Tokens } from "../../auth/tokens.ts";
 import { listed } from "../../base/text/phrases.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import type { Configuration } from "../../config/configuration.ts";
 import { readConfiguration } from "../../config/read_configuration.ts";
 import { formatHostPort } from "../../config/values/host_port.ts";
 import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
 import { isRefused, stateOf } from "../../diagnosis/ensemble/server_state.ts";
+import { realPath } from "../daemons/settings.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import type { HostCalls } from "../host_calls.ts";
-import type { Operation } from "../installation.ts";
+import type { Installation, Operation } from "../installation.ts";
 import { runShell } from "../ssh.ts";
 import type { Deployment } from "./deployment.ts";
 import { sha256Of } from "./manifest.ts";
@@ -67,8 +72,7 @@ async function requireAccepted(
   { installation, isOwnKey, signal }: Operation & { isOwnKey: boolean },
 ): Promise<void> {
   if (hosts.length === 0) return;
-  const source = { ...installation, dynamicProperties: installation.properties };
-  const { servers, tls } = (await readConfiguration(source)).configuration.zookeeper;
+  const { servers, tls } = (await configurationOf(installation)).zookeeper;
   const asked = await Promise.all(servers.map(async (server) => ({
     name: formatHostPort(server),
     state: await stateOf(server, { tls, limitMs: LIMIT_MS, signal }),
@@ -87,6 +91,51 @@ async function requireAccepted(
     `That would change ${KEY_FILE} on ${names(hosts)}, and ZooKeeper is running with ` +
       `other credentials at ${names(obstacles)}. No configuration was changed. ${advice}`,
   );
+}
+
+/** Throws if a rollback would give a host a token that neither it nor this host has. Daemons would accept it immediately. */
+export async function checkTokensOfRollback(
+  deployment: Deployment,
+  { installation }: Operation,
+): Promise<void> {
+  const { tokenFile, confDir } = await configurationOf(installation);
+  if (tokenFile === undefined) return;
+  const path = join("conf", relative(realPath(confDir), realPath(tokenFile)));
+  if (!path.startsWith("conf/")) return;
+  const own = secretsOf(await readSecretFile(tokenFile).catch(() => ""));
+  const hosts: string[] = [];
+  await deployment.forEach(async ({ host, session, progress }) => {
+    if (progress.kind !== "ready" || !progress.change.parts.includes("conf")) return;
+    const read = async (file: string): Promise<Set<string>> =>
+      secretsOf(await session.run(`cat ${quoted(file)} 2>/dev/null || true`));
+    const valid = own.union(await read(path));
+    const previous = await read(`versions/${progress.change.version}/${path}`);
+    // An invalid file has revoked nothing, and the rollback repairs it.
+    if (valid.size > 0 && !previous.isSubsetOf(valid)) hosts.push(host.name);
+  });
+  if (hosts.length === 0) return;
+  throw new OperationError(
+    `That would make revoked tokens valid again on ${
+      listed(hosts.sort())
+    }. No configuration was changed. ` +
+      "Undo your changes in the files of this host instead, and run masterd deploy-cluster. " +
+      "To restore those tokens, add --force.",
+  );
+}
+
+function secretsOf(text: string): Set<string> {
+  try {
+    const tokens = new Tokens(text);
+    return new Set(TOKEN_ROLES.flatMap((role) => tokens.allFor(role)));
+  } catch (error) {
+    if (error instanceof SyntaxError) return new Set();
+    throw error;
+  }
+}
+
+async function configurationOf(installation: Installation): Promise<Configuration> {
+  const source = { ...installation, dynamicProperties: installation.properties };
+  return (await readConfiguration(source)).configuration;
 }
 
 function ownKeySum({ installation }: Operation): Promise<string | undefined> {

@@ -18,7 +18,9 @@ export const DEPLOY_CLUSTER: Declaration = {
   options: {
     "dry-run": flag("Prints what would be changed"),
     "partial": flag("Switches the hosts that are ready, even if others fail"),
-    "force": flag("Overwrites a newer deployment that this host has missed"),
+    "force": flag(
+      "Overwrites a newer deployment that this host has missed, or rolls back to revoked tokens",
+    ),
     "rollback": flag(
       "Switches the other hosts to their previous version, and prints how to restore this one",
     ),
