@@ -41,7 +41,9 @@ prepare_unit_cases() {
   ! has_cases_of file_systems || tools/apt.sh /sbin/mkfs.xfs=xfsprogs /sbin/mkfs.btrfs=btrfs-progs
   ! has_cases_of file_systems || [[ ! -c /dev/mapper/control ]] || tools/apt.sh /sbin/lvm=lvm2
   ! has_cases_of upgrade || WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/support/earlier_release.sh 78575291)}"
-  ! has_cases_of upgrade || WITHOUT_TEMPLATES="${WITHOUT_TEMPLATES:-$(tests/support/earlier_release.sh 62f1c9f6)}"
+  if has_cases_of upgrade || has_cases_of secure_upgrade; then
+    WITHOUT_TEMPLATES="${WITHOUT_TEMPLATES:-$(tests/support/earlier_release.sh 62f1c9f6)}"
+  fi
   ! has_cases_of ocf || tests/packages/image.sh --download ocf resource-agents
   export WITHOUT_MEMBERS WITHOUT_TEMPLATES UNIT_CASE_LAYERS="${layers[*]}"
 }
