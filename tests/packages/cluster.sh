@@ -63,7 +63,7 @@ main() {
   [[ " $* " != *" "@(faults|fencing|fence_virsh)" "* ]] || tests/packages/image.sh e2fsprogs fence-agents
   [[ " $* " != *" unit_cases "* ]] || prepare_unit_cases
   [[ " $* " != *" unit_group "* ]] || tests/packages/image.sh --download nginx nginx nginx-common
-  [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/support/earlier_release.sh 62f1c9f6)}"
+  [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/support/earlier_release.sh 78575291)}"
   [[ " $* " != *" shipped_zookeeper "* ]] ||
     WITHOUT_JARS="${WITHOUT_JARS:-$(tests/support/earlier_release.sh 51bb9925)}"
   [[ " $* " != *" secure "* ]] || WITHOUT_KEY="${WITHOUT_KEY:-$(tests/support/earlier_release.sh 78575291)}"

@@ -3,7 +3,7 @@ import type { Cluster } from "./cluster.ts";
 import { RECEIVER, VIRTUAL_IP } from "./observers.ts";
 import { fenceWaitMs } from "./record.ts";
 import { has, type Release } from "./situation.ts";
-import { unitList } from "./unit_group.ts";
+import { afterStopHook, unitList } from "./unit_group.ts";
 
 export async function install(cluster: Cluster): Promise<void> {
   const { setup } = cluster;
@@ -32,7 +32,9 @@ export async function addMachine(cluster: Cluster, host: number): Promise<void> 
   if (cluster.setup.hasFencing) await cluster.machines.call("add_controllers", host);
   await cluster.machines.call("switch_on", host);
   if (cluster.setup.hasUnits && cluster.setup.masters.includes(host)) {
-    await cluster.insist("cp /opt/app/units/* /etc/systemd/system && systemctl enable indexer", {
+    // The earlier release lists the dependent unit, and so refuses it if it is enabled.
+    const action = has(cluster, ["downgrade"]) ? "daemon-reload" : "enable indexer";
+    await cluster.insist(`cp /opt/app/units/* /etc/systemd/system && systemctl ${action}`, {
       host,
     });
   }
@@ -62,8 +64,10 @@ export async function upgradeCommand(
 function initArguments({ setup, limits }: Cluster): string[] {
   const check = setup.hasCommand ? "exec: /opt/app/check.sh 1" : "http://localhost:7000/";
   const receiver = `http://${RECEIVER.hostname}:${RECEIVER.port}/`;
+  const release = setup.hasEarlierRelease ? "earlier" : "current";
+  const afterStop = afterStopHook(setup, release);
   const units = [
-    ...unitList(1).map((unit) => `--unit ${unit}`),
+    ...unitList(1, release).map((unit) => `--unit ${unit}`),
     // This makes masters compare the file.
     "--validate 'test -s /opt/masterd/conf/app.conf'",
     // The default, unless a busy machine needs a longer failover time.
@@ -78,7 +82,7 @@ function initArguments({ setup, limits }: Cluster): string[] {
     setup.hasFencing === true &&
     `--fence fence_ipmilan -D masterd.jobmanager.fence-wait=${fenceWaitMs(limits)}ms`,
     setup.hasHooks && "--before-start '/opt/app/hook.sh claim'",
-    setup.hasHooks && "--after-stop '/opt/app/hook.sh release'",
+    afterStop !== "" && `--after-stop '${afterStop}'`,
     setup.hasFiles && "-D masterd.jobmanager.files=/srv/app/data/",
     setup.hasAddress && `--virtual-ip ${VIRTUAL_IP}/24 --no-workers`,
     setup.hasCheck && `--check '${check}' -D masterd.jobmanager.check-interval=${limits.checkMs}ms`,

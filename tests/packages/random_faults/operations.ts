@@ -16,7 +16,7 @@ import {
   type Situation,
 } from "./situation.ts";
 import type { StepKind } from "./step_kind.ts";
-import { partsOn, unitList } from "./unit_group.ts";
+import { configureUnits, partsOn } from "./unit_group.ts";
 
 export const OPERATION_STEPS: Record<OperationName, StepKind> = {
   switchover: { isPossible: canOperateOn, take: switchOver, canOverlap: true, cards: 2 },
@@ -72,7 +72,7 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
   },
   downgrade: {
     isPossible: (now, host) => host === 1 && now.conditions.length === 0 && !now.setup.hasFencing,
-    take: (cluster) => upgrade(cluster, "earlier"),
+    take: downgrade,
     canRepair: canRestartAll,
     repair: endDowngrade,
   },
@@ -110,7 +110,7 @@ function canRestartAll(now: Situation): boolean {
 
 /** From host 2, it keeps the units before the service running. */
 function stopProgram(cluster: Cluster, host: number): Promise<boolean> {
-  const isPartial = cluster.setup.hasUnits && host === 2;
+  const isPartial = cluster.setup.hasUnits && host === 2 && !has(cluster, ["downgrade"]);
   const [version] = cluster.record.last("answer")!.version.split(".");
   const unit = isPartial ? `--unit app@${version} ` : "";
   return cluster.run(`./masterd program stop ${unit}${cluster.timeoutOption}`, {
@@ -205,10 +205,7 @@ async function change(cluster: Cluster, host: number): Promise<void> {
 async function rollOut(cluster: Cluster, host: number): Promise<void> {
   const version = await edit(cluster, host, { changesCommand: true });
   // Only here, because a master cannot start a new unit before a deployment has protected it.
-  if (cluster.setup.hasUnits) {
-    const script = `s/^(masterd.jobmanager.units:).*/\\1 ${unitList(version).join(" ")}/`;
-    await cluster.insist(`sed -Ei '${script}' conf/flink-conf.yaml`, { host });
-  }
+  if (cluster.setup.hasUnits) await configureUnits(cluster, { host, version, release: "current" });
   await deployEdit(cluster, host);
   await cluster.awaitHealth();
   await cluster.insist("./masterd rolling-restart", {
@@ -217,9 +214,37 @@ async function rollOut(cluster: Cluster, host: number): Promise<void> {
   });
 }
 
+async function downgrade(cluster: Cluster): Promise<void> {
+  if (cluster.setup.hasUnits) {
+    await cluster.awaitHealth();
+    await cluster.run(await upgradeCommand(cluster, "earlier"), { host: 1 });
+    const { code, output } = cluster.record.last("operation")!;
+    const needs = ["stop-timeout", "indexer", ...cluster.setup.hasHooks ? [] : ["after-stop"]];
+    await cluster.expect(
+      "the refusal of a downgrade that the settings do not allow",
+      0,
+      () => code === 78 && needs.every((text) => output.includes(text)),
+    );
+    await deployUnitsFor(cluster, "earlier");
+  }
+  await upgrade(cluster, "earlier");
+}
+
 async function endDowngrade(cluster: Cluster): Promise<void> {
   await upgrade(cluster, "current");
-  if (cluster.setup.hasUnits) await cluster.insist("./masterd install-units");
+  if (!cluster.setup.hasUnits) return;
+  await deployUnitsFor(cluster, "current");
+  await cluster.insist("./masterd install-units");
+  for (const host of cluster.setup.masters) {
+    await cluster.insist("systemctl enable indexer", { host });
+  }
+  await cluster.awaitHealth();
+  await cluster.insist("./masterd rolling-restart", { effect: { isRestarted: true } });
+}
+
+async function deployUnitsFor(cluster: Cluster, release: Release): Promise<void> {
+  await configureUnits(cluster, { host: 1, version: versionOnDisk(cluster, 1), release });
+  await deployEdit(cluster, 1);
 }
 
 async function upgrade(cluster: Cluster, release: Release): Promise<void> {
@@ -235,9 +260,11 @@ async function upgrade(cluster: Cluster, release: Release): Promise<void> {
   const isUpgraded = (host: number): boolean =>
     size(host, "disk") === size(1, `root/var/tmp/${release}`) &&
     record.all("status").some((status) => status.host === host && status.startedAt > from);
+  // The drop-in files of the earlier release cause a warning until they are renewed.
+  const isQuiet = release === "current" && !(setup.hasUnits && has(cluster, ["downgrade"]));
   await cluster.insist(command, {
     host: 1,
-    effect: { isRestarted: setup.hasCommand, isQuiet: release === "current" },
+    effect: { isRestarted: setup.hasCommand, isQuiet },
     inspect: () =>
       setup.masters.filter((host) => !isUpgraded(host)).map((host) =>
         `host${host} runs the other release`

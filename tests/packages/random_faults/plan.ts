@@ -116,7 +116,7 @@ function drawSetup(random: RandomSource): Setup {
     hasNotifications: chance(75),
     hasEarlierRelease: chance(30),
   };
-  // The earlier release is a tarball, which cannot be installed in /usr/local/bin.
+  // The earlier release cannot be installed in /usr/local/bin.
   return { ...setup, form: pick(setup.hasEarlierRelease ? FORMS.slice(0, 2) : FORMS, random) };
 }
 

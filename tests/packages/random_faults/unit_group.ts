@@ -1,15 +1,42 @@
-/** The group of host/units: its list, and what the kernel shows of it. */
+/** The group of host/units: its settings for each release, and what the kernel shows of it. */
 import { existsSync, readFileSync } from "node:fs";
+import type { Cluster } from "./cluster.ts";
 import type { Machines } from "./machines.ts";
+import type { Release, Setup } from "./situation.ts";
 
 export const PARTS = ["resource", "disk", "dependent unit", "service"] as const;
 export type Part = typeof PARTS[number];
 
 const RESOURCE_ADDRESS = "10.79.0.1";
 
-/** The version of the settings is the instance of the service. */
-export function unitList(version: number): string[] {
-  return ["resource", "srv-disk.mount", `app@${version}`];
+/** The version of the settings is the instance of the service. The earlier release moves only listed units. */
+export function unitList(version: number, release: Release): string[] {
+  const dependent = release === "earlier" ? ["indexer"] : [];
+  return ["resource", "srv-disk.mount", ...dependent, `app@${version}`];
+}
+
+/** The earlier release needs a hook that repeats the stop action. */
+export function afterStopHook({ hasUnits, hasHooks }: Setup, release: Release): string {
+  return [
+    hasUnits && release === "earlier" && "/opt/app/resource.sh release",
+    hasHooks && "/opt/app/hook.sh release",
+  ].filter(Boolean).join(" ");
+}
+
+/** Edits the settings on one host as docs/upgrade.md says for this release. */
+export async function configureUnits(
+  cluster: Cluster,
+  { host, version, release }: { host: number; version: number; release: Release },
+): Promise<void> {
+  const edits = Object.entries({
+    "units": unitList(version, release).join(" "),
+    "after-stop": afterStopHook(cluster.setup, release),
+    "stop-timeout": release === "earlier" ? "90s" : "",
+  }).flatMap(([key, value]) => [
+    `sed -i '/^masterd.jobmanager.${key}:/d' conf/flink-conf.yaml`,
+    ...value ? [`echo 'masterd.jobmanager.${key}: ${value}' >>conf/flink-conf.yaml`] : [],
+  ]);
+  await cluster.insist(edits.join(" && "), { host });
 }
 
 /** The disk counts while its ext4 is active, even without a path. */

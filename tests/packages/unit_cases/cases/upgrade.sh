@@ -51,12 +51,3 @@ case_upgrade_and_downgrade() {
   on_both 'rm /etc/systemd/system/*.d/zz-masterd-instances.conf'
   plain_group
 }
-
-# 0.4.0 ignores the time limits of units.
-case_refused_downgrade() {
-  plain_group
-  on 2 'cat >/root/older.tar.gz' <"${WITHOUT_MEMBERS}"
-  says '^exit code 78$' './masterd upgrade /root/older.tar.gz || echo "exit code $?"'
-  said 'Set masterd.jobmanager.stop-timeout'
-  said 'does not move .*backup.service'
-}
