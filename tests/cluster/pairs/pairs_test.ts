@@ -90,16 +90,22 @@ async function judge(site: Site, { mayMountTwice }: { mayMountTwice: boolean }):
   assert.deepEqual([...site.overlaps].filter((what) => what !== "mount" || !mayMountTwice), []);
 }
 
-async function runPair(trouble: string, event: string): Promise<void> {
+async function withSite(test: Step): Promise<void> {
   await using site = await Site.start();
   try {
-    await TROUBLES[trouble]!(site);
-    await (EVENTS[event] ?? FORCING_EVENTS[event]!)(site);
-    await judge(site, { mayMountTwice: trouble === "a busy mount" && event in FORCING_EVENTS });
+    await test(site);
   } catch (error) {
     console.log(site.logs);
     throw error;
   }
+}
+
+function runPair(trouble: string, event: string): Promise<void> {
+  return withSite(async (site) => {
+    await TROUBLES[trouble]!(site);
+    await (EVENTS[event] ?? FORCING_EVENTS[event]!)(site);
+    await judge(site, { mayMountTwice: trouble === "a busy mount" && event in FORCING_EVENTS });
+  });
 }
 
 Deno.test(`one host serves after each pair${whyNot}`, { ignore: !rights }, async (test) => {
@@ -117,21 +123,21 @@ Deno.test(`one host serves after each pair${whyNot}`, { ignore: !rights }, async
 Deno.test(
   `a leader without a link stays until it can unmount${whyNot}`,
   { ignore: !rights },
-  async () => {
-    await using site = await Site.start();
-    site.flag(site.first, "busy");
-    await site.setLink(site.first, "down");
-    await until(
-      () => site.logs,
-      (text) => text.includes("keeping leadership to prevent a second mount"),
-    );
-    await until(
-      async () => (await site.run("status 2>&1")).lines.join("\n"),
-      (text) => /critical: .*keeps leadership until its after-stop hook succeeds/.test(text),
-    );
-    assert.deepEqual(site.mounts, [site.first.name]);
-    site.unflag(site.first, "busy");
-    await until(() => site.server(), (name) => name === site.second.name);
-    assert.deepEqual([...site.overlaps], []);
-  },
+  () =>
+    withSite(async (site) => {
+      site.flag(site.first, "busy");
+      await site.setLink(site.first, "down");
+      await until(
+        () => site.logs,
+        (text) => text.includes("keeping leadership to prevent a second mount"),
+      );
+      await until(
+        async () => (await site.run("status 2>&1")).lines.join("\n"),
+        (text) => /critical: .*keeps leadership until its after-stop hook succeeds/.test(text),
+      );
+      assert.deepEqual(site.mounts, [site.first.name]);
+      site.unflag(site.first, "busy");
+      await until(() => site.server(), (name) => name === site.second.name);
+      assert.deepEqual([...site.overlaps], []);
+    }),
 );
