@@ -39,12 +39,17 @@ export function grantedTerms(
   { sessionTimeoutMs, tickTimeMs }: LeaseTerms,
   zooCfg?: ZooCfg,
 ): LeaseTerms {
-  const limit = (key: string) => {
-    const value = Number(zooCfg?.settings.get(key));
-    return value > 0 ? value : undefined;
-  };
-  const shortestMs = limit("minSessionTimeout") ?? 2 * tickTimeMs;
-  const longestMs = limit("maxSessionTimeout") ?? 20 * tickTimeMs;
+  const shortestMs = sessionLimitMs("minSessionTimeout", zooCfg) ?? 2 * tickTimeMs;
+  const longestMs = sessionLimitMs("maxSessionTimeout", zooCfg) ?? 20 * tickTimeMs;
   const grantedMs = Math.max(shortestMs, Math.min(sessionTimeoutMs, longestMs));
   return { sessionTimeoutMs: grantedMs, tickTimeMs };
+}
+
+/** Undefined if zoo.cfg leaves this limit to the ticks. */
+export function sessionLimitMs(
+  key: "minSessionTimeout" | "maxSessionTimeout",
+  zooCfg?: ZooCfg,
+): number | undefined {
+  const value = Number(zooCfg?.settings.get(key));
+  return value > 0 ? value : undefined;
 }

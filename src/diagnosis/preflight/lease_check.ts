@@ -1,6 +1,11 @@
 import { ConfigError, type Place, type Problem } from "../../base/config_error.ts";
 import { KEYS } from "../../config/keys.ts";
-import { addressRemovalOf, grantedTerms, stopNeedsOf } from "../../config/stop_needs.ts";
+import {
+  addressRemovalOf,
+  grantedTerms,
+  sessionLimitMs,
+  stopNeedsOf,
+} from "../../config/stop_needs.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { leaseBudget, type LeaseTerms } from "../../election/lease.ts";
 import { RESERVED_MS } from "../../supervisor/virtual_ip/address_guard.ts";
@@ -22,12 +27,13 @@ const STOP_GRACE = KEYS.jobmanagerStopGrace.name;
 export function checkLease(loaded: Loaded, zooCfg?: ZooCfg): Findings {
   if (!isZooKeeper(loaded)) return { problems: [], warnings: [] };
   const granted = grantedTerms(loaded.configuration.zookeeper, zooCfg);
+  const terms = zooCfg ? granted : loaded.configuration.zookeeper;
   return joinFindings([
-    checkTicks(loaded, granted),
+    checkTicks(loaded, granted, zooCfg),
     checkStopGrace(loaded, granted),
-    checkAfterStop(loaded, zooCfg ? granted : loaded.configuration.zookeeper),
-    checkVirtualIp(loaded),
-    checkWatchdog(loaded, zooCfg ? granted : loaded.configuration.zookeeper),
+    checkAfterStop(loaded, terms, zooCfg),
+    checkVirtualIp(loaded, zooCfg),
+    checkWatchdog(loaded, terms, zooCfg),
   ]);
 }
 
@@ -69,7 +75,7 @@ function isZooKeeper({ configuration }: Loaded): boolean {
   return configuration.highAvailability.mode.kind === "zookeeper";
 }
 
-function checkTicks(loaded: Loaded, granted: LeaseTerms): Partial<Findings> {
+function checkTicks(loaded: Loaded, granted: LeaseTerms, zooCfg?: ZooCfg): Partial<Findings> {
   const { sessionTimeoutMs, tickTimeMs } = loaded.configuration.zookeeper;
   const hasOwnTicks = loaded.places.has(TICK_TIME);
   const facts = `servers with ticks of ${tickTimeMs} ms grant sessions of ${2 * tickTimeMs} ms ` +
@@ -80,11 +86,19 @@ function checkTicks(loaded: Loaded, granted: LeaseTerms): Partial<Findings> {
     return { problems: [problemAt(loaded, KEYS.tickTime, { message: `${facts}; ${advice}` })] };
   }
   if (sessionTimeoutMs < 2 * tickTimeMs) {
-    const message = `${facts}: they will raise it to ${2 * tickTimeMs} ms; write that, or give ` +
-      `the servers a smaller tickTime and set ${TICK_TIME} to the same`;
+    const start = sessionLimitMs("minSessionTimeout", zooCfg) === undefined
+      ? `${facts}: they will raise it to ${2 * tickTimeMs} ms; write that`
+      : `${sessionTimeoutMs} ms are less than two ticks; write at least ${2 * tickTimeMs} ms`;
+    const message =
+      `${start}, or give the servers a smaller tickTime and set ${TICK_TIME} to the same`;
     return { warnings: [problemAt(loaded, KEYS.sessionTimeout, { message })] };
   }
   if (sessionTimeoutMs <= granted.sessionTimeoutMs || !hasOwnTicks) return {};
+  if (zooCfg && sessionLimitMs("maxSessionTimeout", zooCfg) !== undefined) {
+    const message = `the servers will shorten ${SESSION_TIMEOUT} from ${sessionTimeoutMs} ms to ` +
+      `${granted.sessionTimeoutMs} ms; write at least ${sessionTimeoutMs}`;
+    return { warnings: [{ file: zooCfg.file, key: "maxSessionTimeout", message }] };
+  }
   const message = `${facts}: they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
     "maxSessionTimeout allows more";
   return { warnings: [problemAt(loaded, KEYS.tickTime, { message })] };
@@ -100,13 +114,13 @@ function checkStopGrace(loaded: Loaded, granted: LeaseTerms): Partial<Findings> 
     return { problems: [{ ...place, message }] };
   }
   if (stopGraceMs <= longestStopGrace(granted)) return {};
-  const message = "if the servers shorten the session timeout to 20 ticks: " +
-    `${graceFacts(stopGraceMs, granted)}, or set the servers' maxSessionTimeout`;
+  const message = "if the servers shorten the session timeout: " +
+    `${graceFacts(stopGraceMs, granted)}, or set a longer maxSessionTimeout on the servers`;
   return { warnings: [{ ...place, message }] };
 }
 
 /** The hook runs after the grace period, and must end before the lease. */
-function checkAfterStop(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
+function checkAfterStop(loaded: Loaded, terms: LeaseTerms, zooCfg?: ZooCfg): Partial<Findings> {
   const { configuration, places } = loaded;
   const { zookeeper, jobmanager: { command } } = configuration;
   if (command?.cleanup === undefined) return {};
@@ -114,7 +128,7 @@ function checkAfterStop(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
   const leftMs = Math.floor(longestStopGrace(zookeeper) - stopGraceMs);
   // A grace period that is too long by itself has its own message.
   if (leftMs < 0) return {};
-  if (timeoutMs <= leftMs) return checkRepeatedHook(loaded, terms);
+  if (timeoutMs <= leftMs) return checkRepeatedHook(loaded, terms, zooCfg);
   const { name: key } = KEYS.jobmanagerAfterStopTimeout;
   const message =
     `${timeoutMs} ms do not fit into a lease after a stop grace period of ${stopGraceMs} ms; ` +
@@ -124,7 +138,7 @@ function checkAfterStop(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
 }
 
 /** When systemd has killed a hung master, the hook starts again. A watchdog device resets the host if it is late. */
-function checkRepeatedHook(loaded: Loaded, terms: LeaseTerms): Partial<Findings> {
+function checkRepeatedHook(loaded: Loaded, terms: LeaseTerms, zooCfg?: ZooCfg): Partial<Findings> {
   const needs = stopNeedsOf(loaded.configuration);
   const lateMs = Math.ceil(unitWatchdogMs(terms, needs) - latestUnitWatchdogMs(terms, needs));
   if (lateMs <= 0 || needs.watchdogTimeoutMs !== undefined) return {};
@@ -134,7 +148,7 @@ function checkRepeatedHook(loaded: Loaded, terms: LeaseTerms): Partial<Findings>
   );
   const message =
     `if systemd kills a hung master, this hook can end ${lateMs} ms after the lease, ` +
-    `while another master leads; set ${SESSION_TIMEOUT} to at least ${seconds} s, or shorten ` +
+    `while another master leads; set ${sessionSettings(seconds, loaded, zooCfg)}, or shorten ` +
     KEYS.jobmanagerAfterStopTimeout.name;
   return { warnings: [problemAt(loaded, KEYS.jobmanagerAfterStop, { message })] };
 }
@@ -146,8 +160,21 @@ function shortestSession(terms: LeaseTerms, fits: (terms: LeaseTerms) => boolean
   return seconds;
 }
 
+/** The settings that must change until the servers grant a session of that length. */
+function sessionSettings(seconds: number, { configuration }: Loaded, zooCfg?: ZooCfg): string {
+  const { zookeeper } = configuration;
+  const sessionTimeoutMs = seconds * 1000;
+  const session = `${SESSION_TIMEOUT} to at least ${seconds} s`;
+  if (zooCfg === undefined) return session;
+  const granted = grantedTerms({ ...zookeeper, sessionTimeoutMs }, zooCfg);
+  if (granted.sessionTimeoutMs >= sessionTimeoutMs) return session;
+  const limit = `maxSessionTimeout in ${zooCfg.file} to at least ${sessionTimeoutMs}`;
+  return zookeeper.sessionTimeoutMs < sessionTimeoutMs ? `${session}, and ${limit}` : limit;
+}
+
 /** Like the grace period, the time in which the address is removed must fit into the lease. */
-function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
+function checkVirtualIp(loaded: Loaded, zooCfg?: ZooCfg): Partial<Findings> {
+  const { configuration } = loaded;
   const { zookeeper } = configuration;
   const removal = addressRemovalOf(configuration);
   if (removal === undefined) return {};
@@ -158,13 +185,14 @@ function checkVirtualIp({ configuration, places }: Loaded): Partial<Findings> {
     `the lease is too short: the ${removal} needs its last ${
       RESERVED_MS[removal]
     } ms to remove the address; ` +
-    `set ${SESSION_TIMEOUT} to at least ${seconds} s`;
-  return { problems: [problemAt({ places }, KEYS.virtualIp, { message })] };
+    `set ${sessionSettings(seconds, loaded, zooCfg)}`;
+  return { problems: [problemAt(loaded, KEYS.virtualIp, { message })] };
 }
 
 /** The reset follows a cleanup that has failed, and must precede the end of the lease. */
-function checkWatchdog({ configuration, places }: Loaded, terms: LeaseTerms): Partial<Findings> {
-  const { watchdog, jobmanager: { command } } = configuration;
+function checkWatchdog(loaded: Loaded, terms: LeaseTerms, zooCfg?: ZooCfg): Partial<Findings> {
+  const { configuration, places } = loaded;
+  const { zookeeper, watchdog, jobmanager: { command } } = configuration;
   if (watchdog === undefined) return {};
   const needs = stopNeedsOf(configuration);
   const fits = (terms: LeaseTerms) => longestStopGrace(terms) >= reserveMs(needs);
@@ -173,13 +201,14 @@ function checkWatchdog({ configuration, places }: Loaded, terms: LeaseTerms): Pa
   const stopMs = cleanupMs(needs);
   const resetMs = reserveMs(needs) - stopMs;
   // Its default would grow with the session.
-  const grace = command && !places.has(STOP_GRACE)
+  const grace = command && !places.has(STOP_GRACE) && zookeeper.sessionTimeoutMs < seconds * 1000
     ? `${STOP_GRACE} to ${command.stopGraceMs} ms, and `
     : "";
   const message = `the lease is too short: it must reserve ${resetMs} ms, twice the timeout of ` +
-    `the watchdog, after ${stopMs} ms for the stop; set ${grace}${SESSION_TIMEOUT} to at ` +
-    `least ${seconds} s, which the servers' maxSessionTimeout must allow`;
-  return { problems: [problemAt({ places }, KEYS.watchdog, { message })] };
+    `the watchdog, after ${stopMs} ms for the stop; set ${grace}` +
+    sessionSettings(seconds, loaded, zooCfg) +
+    (zooCfg ? "" : ", which the servers' maxSessionTimeout must allow");
+  return { problems: [problemAt(loaded, KEYS.watchdog, { message })] };
 }
 
 // The default grace period depends on the session timeout, so that or the tick time is the cause then.

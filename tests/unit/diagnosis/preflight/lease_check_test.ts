@@ -196,3 +196,52 @@ Deno.test("summarizeLease() uses the session timeout that the servers grant", as
   assert.equal(granted(loaded, "maxSessionTimeout=50000"), 50_000);
   assert.equal(granted(await load(`${SESSION_TIMEOUT}: 1 s`)), 4000);
 });
+
+/** The messages for a session of that many seconds, on servers with these lines in zoo.cfg. */
+async function messagesFor(seconds: number, limits: string, ...lines: string[]): Promise<string[]> {
+  const loaded = await load(`${SESSION_TIMEOUT}: ${seconds} s`, ...lines);
+  const { problems, warnings } = checkLease(loaded, parseZooCfg(limits, "conf/zoo.cfg"));
+  return [...problems, ...warnings].map(formatProblem);
+}
+
+const SHORT_STOP = [
+  COMMAND,
+  "masterd.zookeeper.tick-time: 250 ms",
+  "masterd.jobmanager.stop-grace: 250 ms",
+];
+
+for (
+  const [name, neededS, ...lines] of [
+    ["a watchdog", 9, "masterd.jobmanager.watchdog: /dev/watchdog"],
+    [
+      "a repeated hook",
+      6,
+      "masterd.jobmanager.after-stop: /bin/true",
+      "masterd.jobmanager.after-stop-timeout: 2 s",
+    ],
+  ] as const
+) {
+  Deno.test(`checkLease() names each setting that keeps the session too short for ${name}`, async () => {
+    const check = (seconds: number, maxMs: number) =>
+      messagesFor(seconds, `maxSessionTimeout=${maxMs}`, ...SHORT_STOP, ...lines);
+    const advice = async (seconds: number, maxMs: number) =>
+      /; set (.*?)(?:, or shorten .*)?$/m.exec((await check(seconds, maxMs)).join("\n"))?.[1];
+    const session = `${SESSION_TIMEOUT} to at least ${neededS} s`;
+    const limit = `maxSessionTimeout in conf/zoo.cfg to at least ${neededS * 1000}`;
+    assert.equal(await advice(30, 4000), limit);
+    assert.equal(await advice(4, 40_000), session);
+    assert.equal(await advice(4, 4000), `${session}, and ${limit}`);
+    assert.deepEqual(await check(neededS, neededS * 1000), []);
+  });
+}
+
+Deno.test("checkLease() derives no limit from the ticks if zoo.cfg sets it", async () => {
+  assert.deepEqual(await messagesFor(12, "maxSessionTimeout=8000", ...SHORT_STOP), [
+    `conf/zoo.cfg: maxSessionTimeout: the servers will shorten ${SESSION_TIMEOUT} from 12000 ms ` +
+    "to 8000 ms; write at least 12000",
+  ]);
+  const [tooShort] = await messagesFor(2, "minSessionTimeout=10000");
+  assert.match(tooShort!, /: 2000 ms are less than two ticks; write at least 4000 ms, or give /);
+  const [grace] = await messagesFor(60, "maxSessionTimeout=8000", COMMAND);
+  assert.match(grace!, /shorten the session timeout: .* a session timeout of 8000 ms, /);
+});
