@@ -38,6 +38,9 @@ function recipe(): Recipe {
       const user = IS_ROOT ? ["setpriv", "--reuid=65534", "--regid=65534", "--clear-groups"] : [];
       const options = ["--no-sync", "--no-locale", "-U", "test", `${shared}/postgresql`];
       assert.ok(await succeeds(...user, `${BIN}/initdb`, ...options));
+      // A killed server would leave its segments in /dev/shm.
+      const setting = "dynamic_shared_memory_type = mmap\n";
+      await Deno.writeTextFile(`${shared}/postgresql/postgresql.conf`, setting, { append: true });
     },
     load(port) {
       client = psql(port, BUSY);
