@@ -22,6 +22,7 @@ main() {
   if [[ "${1:-}" == units ]]; then
     cd -- "${tools}/.."
     for package in postgresql-15 pacemaker pacemaker-cli-utils fence-agents; do tests/packages/image.sh "${package}"; done
+    tools/apt.sh ipmi_sim=openipmi
     exec unshare --net --mount bench/units.sh "${@:2}"
   fi
   "${tools}/zookeeper.sh" ensure

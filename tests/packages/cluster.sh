@@ -36,7 +36,10 @@ has_cases_of() { # NAME
 prepare_unit_cases() {
   local layers=(e2fsprogs)
   if has_cases_of databases || has_cases_of ocf; then layers+=(mariadb-server redis-server); fi
-  if has_cases_of fencing || [[ -n "${FENCED:-}" ]]; then layers+=(fence-agents); fi
+  if has_cases_of fencing || [[ -n "${FENCED:-}" ]]; then
+    layers+=(fence-agents)
+    tools/apt.sh ipmi_sim=openipmi
+  fi
   tests/packages/image.sh "${layers[@]}"
   ! has_cases_of file_systems || tools/apt.sh /sbin/mkfs.xfs=xfsprogs /sbin/mkfs.btrfs=btrfs-progs
   ! has_cases_of file_systems || [[ ! -c /dev/mapper/control ]] || tools/apt.sh /sbin/lvm=lvm2
@@ -61,6 +64,8 @@ main() {
   [[ " $* " != *" hardened_hosts "* ]] || DEBIAN="${DEBIAN:-13}" tests/packages/image.sh tcsh rust-coreutils
   [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh "postgresql-${POSTGRESQL}"
   [[ " $* " != *" "@(faults|fencing|fence_virsh)" "* ]] || tests/packages/image.sh e2fsprogs fence-agents
+  [[ " $* " != *" "@(faults|fencing|fence_virsh)" "* ]] || tools/apt.sh ipmi_sim=openipmi
+  [[ " $* " != *" "@(faults|stalled_disk)" "* ]] || tools/apt.sh gcc=gcc /usr/include/stdio.h=libc6-dev
   [[ " $* " != *" unit_cases "* ]] || prepare_unit_cases
   [[ " $* " != *" unit_group "* ]] || tests/packages/image.sh --download nginx nginx nginx-common
   [[ " $* " != *" faults "* ]] || EARLIER="${EARLIER:-$(tests/support/earlier_release.sh 78575291)}"
@@ -68,6 +73,7 @@ main() {
     WITHOUT_JARS="${WITHOUT_JARS:-$(tests/support/earlier_release.sh 51bb9925)}"
   [[ " $* " != *" secure "* ]] || WITHOUT_KEY="${WITHOUT_KEY:-$(tests/support/earlier_release.sh 78575291)}"
   export EARLIER WITHOUT_JARS WITHOUT_KEY
+  # The parts have no network, so all that they need is installed above.
   for part; do
     script=(tests/packages/daily_operation.sh "${part}")
     [[ "${part}" != faults ]] || script=(tests/packages/random_faults.sh)

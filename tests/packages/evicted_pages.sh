@@ -1,8 +1,6 @@
 # shellcheck shell=bash disable=SC2154
-# Evicts the files in /opt/masterd of one machine from memory, as memory pressure would. Sourced after hosts.sh.
+# Evicts the files in /opt/masterd of one machine from memory, as memory pressure would. Sourced after hosts.sh. Needs gcc.
 # If that directory is on bindfs, it needs `-o kernel_cache`: otherwise, opening a file drops even its locked pages.
-
-tools/apt.sh gcc=gcc /usr/include/stdio.h=libc6-dev >&2
 
 # Call this before masterd starts on the machine.
 allow_eviction() { # MACHINE

@@ -2,6 +2,7 @@
 # Management controllers that really switch the machines of a test: OpenIPMI's ipmi_sim, at NETWORK.20N on the bridge `switch`.
 # The script that sources this defines `cut_power MACHINE` and `restore_power MACHINE`, which run in the background.
 # A machine is a directory with that name, which contains the file `pid` while it has power.
+# Install openipmi before the test enters its network namespace, in which apt reaches no mirror.
 
 # As in docs/fencing.md.
 readonly CONTROLLER_PASSWORD=change-me
@@ -9,7 +10,6 @@ controllers='' controller_network=''
 
 prepare_controllers() { # NEW_DIRECTORY NETWORK
   controllers="$1" controller_network="$2"
-  tools/apt.sh ipmi_sim=openipmi
   mkdir "${controllers}"
   forget_orders
   printf '%s\n' 'mc_setbmc 0x20' 'mc_add 0x20 0 no-device-sdrs 1 1 0 0x80 0 0' 'mc_enable 0x20' >"${controllers}/board"

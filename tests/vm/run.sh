@@ -24,6 +24,7 @@ main() {
     mkfs.ext4=e2fsprogs pgrep=procps
   [[ "$*" == @(nfs_cleanup|drbd|fencing|lvm) ]] || tools/apt.sh qemu-system-x86_64=qemu-system-x86
   [[ " $* " != *" drbd "* ]] || tools/apt.sh psql=postgresql-client jq=jq
+  [[ " $* " != *" fencing "* ]] || tools/apt.sh ipmi_sim=openipmi
   tests/vm/image.sh
   for part; do stage "${part}" unshare --net --mount "tests/vm/${part}.sh"; done
   summary
