@@ -81,7 +81,12 @@ export async function enterMaintenance(
     if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
       const problem = await options.switchOver(bestOf(others)!.participant);
       if (typeof problem === "object") return problem;
-      if (problem !== undefined && !isForced) return { kind: "refused", problem };
+      if (problem !== undefined && !isForced) {
+        // A dead leader can lose its place meanwhile. Then a failover does what the switchover was for.
+        const { queue } = await readMaintenanceState(zk, options);
+        const isQueued = queue.some(({ participant }) => participant === leader.participant);
+        if (isQueued) return { kind: "refused", problem };
+      }
       hasSwitched = true;
       deadline = now() + timeoutMs;
       continue;
