@@ -73,20 +73,20 @@ export async function enterMaintenance(
   let deadline = now() + timeoutMs;
   let hasSwitched = false;
   let unpublished: { problem?: string } | undefined;
+  let failed: { problem: string; from: string } | undefined;
   while (true) {
     const state = await waitForOthers(zk, { name: entry.name, count: 1 }, options);
     const entries = [...without(state.entries, entry.name), entry];
     const others = otherMasters(state, entry.name);
     const { leader, version, queue: [first] } = state;
+    // A failed switchover is not final if the leader is gone: it may have died, and a failover replaces it.
+    if (failed && state.queue.some(({ participant }) => participant === failed?.from)) {
+      return { kind: "refused", problem: failed.problem };
+    }
     if (leader && isAffected(leader) && others.length > 0 && !hasSwitched) {
       const problem = await options.switchOver(bestOf(others)!.participant);
       if (typeof problem === "object") return problem;
-      if (problem !== undefined && !isForced) {
-        // A dead leader can lose its place meanwhile. Then a failover does what the switchover was for.
-        const { queue } = await readMaintenanceState(zk, options);
-        const isQueued = queue.some(({ participant }) => participant === leader.participant);
-        if (isQueued) return { kind: "refused", problem };
-      }
+      if (problem !== undefined && !isForced) failed = { problem, from: leader.participant };
       hasSwitched = true;
       deadline = now() + timeoutMs;
       continue;
@@ -108,6 +108,7 @@ export async function enterMaintenance(
       const problem = unpublished?.problem ?? "no other master has become the leader";
       return { kind: "refused", problem };
     } else if (leader && others.includes(leader)) {
+      failed = undefined;
       if (await write(zk, entries, { ...options, version, leader })) break;
     }
     await delay(INTERVAL_MS, { signal });

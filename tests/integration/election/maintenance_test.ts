@@ -1,20 +1,35 @@
 /** A maintenance or removal of the leader's host whose switchover fails. */
 import assert from "node:assert/strict";
-import { OPEN_ACL } from "#zookeeper";
+import { OPEN_ACL, type ZooKeeper } from "#zookeeper";
+import { joinLatch } from "../../../src/election/latch.ts";
 import {
   enterMaintenance,
   readMaintenanceState,
 } from "../../../src/election/maintenance_change.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
-import { ADDRESS, layout, LIMIT_MS, TestElection } from "./test_election.ts";
+import { ADDRESS, type Candidate, layout, LIMIT_MS, TestElection } from "./test_election.ts";
+
+/** Lets a master join after the observer has seen the queue without it. */
+function returnLater(observer: ZooKeeper, { zk, participant }: Candidate): void {
+  const getChildren = observer.getChildren.bind(observer);
+  let misses = 2;
+  observer.getChildren = async (path, options) => {
+    if (path === layout.latch && misses-- === 0) {
+      const joining = { ...layout, acl: OPEN_ACL, onForeign: () => {}, signal: testTimeout() };
+      await joinLatch(zk, participant, joining);
+    }
+    return await getChildren(path, options);
+  };
+}
 
 /** Returns the outcome and the stored names. `first` leads at the start, and `second` waits. */
 async function enterWhile(
-  event: "nothing" | "a death" | "a failover",
+  event: "nothing" | "a death" | "a return" | "a failover",
   waitMs: number = LIMIT_MS,
 ): Promise<string[]> {
   await using election = await TestElection.start();
   const { first, leadership, waiting } = await election.queuedPair();
+  await using returning = await election.candidate("first");
   waiting.catch(() => {});
   await leadership.publish(ADDRESS, { signal: testTimeout() });
   const options = { layout, acl: OPEN_ACL, timeoutMs: LIMIT_MS, signal: testTimeout() };
@@ -27,6 +42,7 @@ async function enterWhile(
     async switchOver() {
       if (event !== "nothing") await first.zk.close();
       if (event === "a failover") await (await waiting).publish(ADDRESS, { signal: testTimeout() });
+      if (event === "a return") returnLater(election.observer, returning);
       return "the switchover has failed";
     },
   });
@@ -47,4 +63,8 @@ Deno.test("a maintenance is refused if the leader dies during its switchover, an
 
 Deno.test("a maintenance is refused if its switchover fails, and the leader stays", async () => {
   assert.deepEqual(await enterWhile("nothing"), ["the switchover has failed"]);
+});
+
+Deno.test("a maintenance is refused at once if the leader returns before another one serves", async () => {
+  assert.deepEqual(await enterWhile("a return", 10_000), ["the switchover has failed"]);
 });
