@@ -78,28 +78,35 @@ function isZooKeeper({ configuration }: Loaded): boolean {
 function checkTicks(loaded: Loaded, granted: LeaseTerms, zooCfg?: ZooCfg): Partial<Findings> {
   const { sessionTimeoutMs, tickTimeMs } = loaded.configuration.zookeeper;
   const hasOwnTicks = loaded.places.has(TICK_TIME);
-  const facts = `servers with ticks of ${tickTimeMs} ms grant sessions of ${2 * tickTimeMs} ms ` +
-    `to ${20 * tickTimeMs} ms, and ${SESSION_TIMEOUT} is ${sessionTimeoutMs} ms`;
+  const shortestMs = sessionLimitMs("minSessionTimeout", zooCfg);
+  const longestMs = sessionLimitMs("maxSessionTimeout", zooCfg);
+  const grants = `servers with ticks of ${tickTimeMs} ms grant sessions of ` +
+    `${shortestMs ?? 2 * tickTimeMs} ms to ` +
+    `${longestMs ?? 20 * tickTimeMs} ms, and ${SESSION_TIMEOUT} is ${sessionTimeoutMs} ms`;
+  const facts = shortestMs
+    ? `${SESSION_TIMEOUT} is ${sessionTimeoutMs} ms, less than two ticks of ${tickTimeMs} ms`
+    : grants;
   if (sessionTimeoutMs < 2 * tickTimeMs && hasOwnTicks) {
     const advice = `write at most ${Math.floor(sessionTimeoutMs / 2)} ms, as in the servers' ` +
       `zoo.cfg, or a session timeout of at least ${2 * tickTimeMs} ms`;
     return { problems: [problemAt(loaded, KEYS.tickTime, { message: `${facts}; ${advice}` })] };
   }
   if (sessionTimeoutMs < 2 * tickTimeMs) {
-    const start = sessionLimitMs("minSessionTimeout", zooCfg) === undefined
-      ? `${facts}: they will raise it to ${2 * tickTimeMs} ms; write that`
-      : `${sessionTimeoutMs} ms are less than two ticks; write at least ${2 * tickTimeMs} ms`;
+    const start = shortestMs
+      ? `${facts}; write at least ${2 * tickTimeMs} ms`
+      : `${facts}: they will raise it to ${2 * tickTimeMs} ms; write that`;
     const message =
       `${start}, or give the servers a smaller tickTime and set ${TICK_TIME} to the same`;
     return { warnings: [problemAt(loaded, KEYS.sessionTimeout, { message })] };
   }
   if (sessionTimeoutMs <= granted.sessionTimeoutMs || !hasOwnTicks) return {};
-  if (zooCfg && sessionLimitMs("maxSessionTimeout", zooCfg) !== undefined) {
+  if (zooCfg && longestMs !== undefined) {
     const message = `the servers will shorten ${SESSION_TIMEOUT} from ${sessionTimeoutMs} ms to ` +
       `${granted.sessionTimeoutMs} ms; write at least ${sessionTimeoutMs}`;
     return { warnings: [{ file: zooCfg.file, key: "maxSessionTimeout", message }] };
   }
-  const message = `${facts}: they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
+  const message =
+    `${grants}: they will shorten it to ${granted.sessionTimeoutMs} ms unless their ` +
     "maxSessionTimeout allows more";
   return { warnings: [problemAt(loaded, KEYS.tickTime, { message })] };
 }

@@ -241,7 +241,14 @@ Deno.test("checkLease() derives no limit from the ticks if zoo.cfg sets it", asy
     "to 8000 ms; write at least 12000",
   ]);
   const [tooShort] = await messagesFor(2, "minSessionTimeout=10000");
-  assert.match(tooShort!, /: 2000 ms are less than two ticks; write at least 4000 ms, or give /);
+  assert.match(
+    tooShort!,
+    / is 2000 ms, less than two ticks of 2000 ms; write at least 4000 ms, or give /,
+  );
+  const refusal = async (limits: string) =>
+    (await messagesFor(4, limits, "masterd.zookeeper.tick-time: 3 s"))[0]!;
+  assert.match(await refusal("maxSessionTimeout=90000"), /sessions of 6000 ms to 90000 ms/);
+  assert.match(await refusal("minSessionTimeout=300"), /4000 ms, less than two ticks of 3000 ms;/);
   const [grace] = await messagesFor(60, "maxSessionTimeout=8000", COMMAND);
   assert.match(grace!, /shorten the session timeout: .* a session timeout of 8000 ms, /);
 });
