@@ -3,8 +3,7 @@ import { delay } from "../../base/async/delay.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import type { Collection } from "../garbage_collector.ts";
-import type { BrokenEntry } from "../entry.ts";
-import { scrub, type ScrubbedReader } from "./scrub.ts";
+import { type Reading, scrub, type ScrubbedReader } from "./scrub.ts";
 
 /** The state during one leadership, as housekeeping uses it. */
 export interface KeptState {
@@ -24,14 +23,6 @@ export interface KeptState {
   beginReading(): Reading;
   /** A housekeeping step failed. */
   failed(act: string, error: unknown): void;
-}
-
-/** An entry can be repaired while its damage is being read, and must not count as broken again then. */
-export interface Reading extends Disposable {
-  /** The entries that were written, deleted or found broken since the reading began. */
-  readonly outdated: ReadonlySet<string>;
-  /** Reports the entry, unless it is outdated. */
-  readonly foundBroken: (broken: BrokenEntry) => void;
 }
 
 export interface HousekeepingTimes {
@@ -115,8 +106,7 @@ async function collectRegularly({ state, times, logger, signal }: Housekeeping):
 async function readAllOnce({ state, times, logger, signal }: Housekeeping): Promise<void> {
   await delay(times.startAfterMs, { signal });
   const readAll = async () => {
-    using reading = state.beginReading();
-    const entries = await scrub(state.reader, { onBroken: reading.foundBroken, signal });
+    const entries = await scrub(state.reader, { beginReading: () => state.beginReading(), signal });
     logger.debug("every content of the state was read", { entries });
   };
   while (!await attempt(state, "read all contents", signal, readAll)) {

@@ -15,8 +15,8 @@ import {
   type HousekeepingTimes,
   keepHouse,
   type KeptState,
-  type Reading,
 } from "./housekeeping.ts";
+import type { Reading } from "./scrub.ts";
 import {
   describeHealth,
   entryOutdatedBy,

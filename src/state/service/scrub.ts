@@ -6,8 +6,16 @@ import type { StateReader } from "../state_reader.ts";
 
 export type ScrubbedReader = Pick<StateReader, "list" | "get">;
 
+/** An entry can be repaired while its damage is being read, and must not count as broken again then. */
+export interface Reading extends Disposable {
+  /** The entries that were written, deleted or found broken since the reading began. */
+  readonly outdated: ReadonlySet<string>;
+  /** Reports the entry, unless it is outdated. */
+  readonly foundBroken: (broken: BrokenEntry) => void;
+}
+
 export interface ScrubOptions {
-  onBroken: (broken: BrokenEntry) => void;
+  beginReading: () => Reading;
   signal: AbortSignal;
   /** A monotonic clock in milliseconds. */
   now?: () => number;
@@ -22,15 +30,18 @@ const TURN_MS = 20;
  * @throws {StateError} if the storage or ZooKeeper is unreachable
  */
 export async function scrub(reader: ScrubbedReader, options: ScrubOptions): Promise<number> {
-  const { onBroken, signal, now = () => monotonicNow() } = options;
+  const { beginReading, signal, now = () => monotonicNow() } = options;
   const { entries } = await reader.list({ signal });
   const pace = new Pace(now, signal);
   for (const { name } of entries) {
     const options = { pace, signal };
     // An entry that is replaced while it is read looks broken, so a problem is checked twice.
-    const isWhole = await problemOf(reader, name, options) === undefined;
-    const problem = isWhole ? undefined : await problemOf(reader, name, options);
-    if (problem !== undefined) onBroken({ name, problem });
+    if (await problemOf(reader, name, options) !== undefined) {
+      // Not earlier: a version that was written before this check can be damaged, too.
+      using reading = beginReading();
+      const problem = await problemOf(reader, name, options);
+      if (problem !== undefined) reading.foundBroken({ name, problem });
+    }
     await pace.turn();
   }
   return entries.length;

@@ -256,6 +256,22 @@ for (const repair of ["put", "delete"] as const) {
   });
 }
 
+Deno.test("LeaderState reports the damage of an entry that was written while it read another", async () => {
+  const { state, store, log } = fakeLeaderState({ times: { ...NEVER, startAfterMs: 1 } });
+  await state.recover(signal);
+  store.read.list = () =>
+    Promise.resolve({ entries: ["a", "b", "c"].map((name) => entry(name)), broken: [] });
+  store.read.get = async (name) => {
+    if (name !== "a") throw new StateError("broken", `${name} is broken`);
+    await state.put("b", pieces("x"), {});
+    return { entry: entry(name), content: pieces("x") };
+  };
+  await using _ = state;
+  state.startHousekeeping();
+  await log.line(/an entry of the state is broken name=c /);
+  assert.deepEqual(state.status.broken.map(({ name }) => name), ["b", "c"]);
+});
+
 Deno.test("LeaderState keeps the damage that a client finds during a check", async () => {
   const { state, store } = fakeLeaderState();
   await state.recover(signal);

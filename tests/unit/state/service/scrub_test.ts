@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { scrub, type ScrubbedReader } from "../../../../src/state/service/scrub.ts";
+import { type Reading, scrub, type ScrubbedReader } from "../../../../src/state/service/scrub.ts";
 import { StateError } from "../../../../src/state/errors.ts";
 import { pieces } from "../../../support/contents.ts";
 import { entry } from "../../../support/fakes/store.ts";
@@ -22,6 +22,15 @@ function reader(
   };
 }
 
+/** Readings that add what they find to `found`. */
+function readings(found: unknown[] = []): () => Reading {
+  return () => ({
+    outdated: new Set(),
+    foundBroken: (broken) => void found.push(broken),
+    [Symbol.dispose]: () => {},
+  });
+}
+
 const PIECE = new Uint8Array(10);
 const DAMAGE = new StateError("broken", "it is broken");
 
@@ -34,7 +43,7 @@ Deno.test("scrub() reads every blob completely, and reports damaged entries", as
       c: () => [new StateError("not-found", "deleted meanwhile")],
       d: (attempt) => attempt === 1 ? [PIECE, DAMAGE] : [PIECE],
     }),
-    { onBroken: (entry) => broken.push(entry), signal },
+    { beginReading: readings(broken), signal },
   );
   assert.equal(read, 4);
   assert.deepEqual(broken, [{ name: "b", problem: "it is broken" }]);
@@ -42,7 +51,7 @@ Deno.test("scrub() reads every blob completely, and reports damaged entries", as
 
 Deno.test("scrub() stops when the storage is unreachable", async () => {
   const failure = new StateError("storage", "it does not answer");
-  const options = { onBroken: () => {}, signal };
+  const options = { beginReading: readings(), signal };
   await assert.rejects(scrub(reader({ a: () => [failure] }), options), failure);
 });
 
@@ -55,7 +64,7 @@ Deno.test("scrub() pauses for as long as it read", async () => {
     },
   });
   const before = performance.now();
-  await scrub(reading, { onBroken: () => {}, signal, now: () => now });
+  await scrub(reading, { beginReading: readings(), signal, now: () => now });
   assert.ok(performance.now() - before >= 49, "no pause");
   const stop = new AbortController();
   const slow = reader({
@@ -64,7 +73,7 @@ Deno.test("scrub() pauses for as long as it read", async () => {
       return [PIECE];
     },
   });
-  const stopped = scrub(slow, { onBroken: () => {}, signal: stop.signal, now: () => now });
+  const stopped = scrub(slow, { beginReading: readings(), signal: stop.signal, now: () => now });
   stop.abort(new Error("over"));
   await assert.rejects(stopped, { message: "over" });
 });
