@@ -95,3 +95,28 @@ test("--secure works with a host name that Java rejects in a handshake", 1, asyn
   );
   assert.match((await succeed(host, "./masterd leader")).join(), /db_1/);
 });
+
+test(
+  "a leader answers while the background threads of its runtime get no time",
+  1,
+  async (network) => {
+    const host = network.host(1);
+    await cp(
+      `${import.meta.dirname}/../support/hold_threads.pl`,
+      host.path("/opt/hold_threads.pl"),
+    );
+    await succeed(
+      host,
+      `./masterd init host1 --no-workers --failover-time 30s --command 'sleep 600' \
+    -D masterd.zookeeper.server=embedded -D high-availability.storageDir=$PWD/state
+    ./masterd start-cluster --wait=120`,
+    );
+    // Large uploads cause full garbage collections.
+    await succeed(
+      host,
+      `head -c 64M /dev/zero >large
+    perl /opt/hold_threads.pl "$(pgrep -f '[m]asterd jobmanager')" \
+      sh -ec 'for n in 1 2 3 4; do timeout 40 ./masterd state put entry large; done; ./masterd status'`,
+    );
+  },
+);

@@ -19,6 +19,7 @@ readonly bundle="${output%/*}/bundle"
 target=()
 compiler=
 base=
+v8_flags=
 jars=
 
 choose_machine() { # MACHINE
@@ -34,7 +35,7 @@ choose_machine() { # MACHINE
   target=(--target "$1-unknown-linux-gnu")
 }
 
-# Sets DENORT_BIN, its description, and the Deno that can compile for it.
+# Sets DENORT_BIN, its description, the flags that it needs, and the Deno that can compile for it.
 choose_base() { # MACHINE
   local status=0
   DENORT_BIN="$("${tools}/build/denort.sh" "$1")" || status=$?
@@ -48,6 +49,8 @@ choose_base() { # MACHINE
     exit "${status}"
   elif [[ "$1 ${HOSTTYPE}" == "x86_64 x86_64" ]]; then
     base="denort 2.6.10 from npm"
+    # Otherwise, the main thread of Deno 2.6 spins until a background thread has swept the C++ heap, which can be never.
+    v8_flags=--single-threaded-gc,
     DENORT_BIN="$("${tools}/build/denort_npm.sh")"
     compiler="$("${tools}/runtime.sh" x86_64 2.6.8)"
     echo "Warning: the official base is unavailable, and Deno 2.6 gets no fixes: see docs/installation.md" >&2
@@ -92,7 +95,7 @@ compile() {
   mapfile -t flags < <("${tools}/build/runtime_flags.sh")
   # The launcher chooses these by command, see package/launcher.sh. Here, all commands have the same flags, so
   # TurboFan stays for the embedded server and the forwarder.
-  flags=("${flags[@]/--v8-flags=/--v8-flags=--optimize-for-size,--no-sparkplug,}")
+  flags=("${flags[@]/--v8-flags=/--v8-flags=--optimize-for-size,--no-sparkplug,${v8_flags}}")
   # Without --no-code-cache the binary would load code from a file with a predictable name in /tmp.
   MASTERD_DENO="${compiler}" "${deno}" compile --quiet --no-check --no-code-cache --no-prompt "${flags[@]}" \
     "${target[@]}" --output "${output}" "${bundle}/main.js"
