@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: masterd
-  version: 0.7.0
+  version: 0.8.0
   summary: The HTTP API of a master
   description: |
     A master listens on two ports. The web UI port (`conf/masters`, 8081 by default) provides the status for operators, load balancers,
@@ -801,6 +801,8 @@ components:
                   missing,
                   needs-cleanup,
                   empty,
+                  unstartable,
+                  edited,
                 ]
               unit: { type: string }
               detail: { type: string, description: Continues a sentence that begins with the unit }

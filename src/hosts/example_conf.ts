@@ -1,3 +1,4 @@
+import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
 import { hasOnlyExample } from "../config/syntax/conf_file.ts";
 import { ConfigError } from "../base/config_error.ts";
@@ -19,8 +20,21 @@ export async function createConfFromExample(confDir: string): Promise<boolean> {
     await Deno.remove(copy, { recursive: true }).catch(() => {});
     const wasCreatedByOther = !await hasOnlyExample(confDir);
     if (wasCreatedByOther) return false;
-    const message = `cannot be created from ${confDir}.example (${(cause as Error).message}); ` +
-      "run the command as the owner of the installation";
-    throw new ConfigError([{ file: confDir, message }], { cause });
+    throw copyError(confDir, cause as Error);
   }
+}
+
+/** Adds the files of `conf.example`, if that exists, to a `conf` that has no configuration yet. */
+export async function completeConfFromExample(confDir: string): Promise<void> {
+  if (!existsSync(`${confDir}.example`)) return;
+  await cp(`${confDir}.example`, confDir, { recursive: true, dereference: true, force: false })
+    .catch((cause) => {
+      throw copyError(confDir, cause);
+    });
+}
+
+function copyError(confDir: string, cause: Error): ConfigError {
+  const message = `cannot be created from ${confDir}.example (${cause.message}); ` +
+    "run the command as the owner of the installation";
+  return new ConfigError([{ file: confDir, message }], { cause });
 }

@@ -19,6 +19,7 @@ import { prepareSwitchover } from "../election/switchover/switch_over.ts";
 import type { SwitchoverCause } from "../election/switchover/documents.ts";
 import { UnitClock } from "../diagnosis/unit_clock.ts";
 import { readRegistrations } from "../election/registration.ts";
+import { findStartProblem } from "../supervisor/units/unit_status.ts";
 
 export interface CheckOptions {
   to: string | undefined;
@@ -61,7 +62,7 @@ export async function checkSwitchover(
       askStatus(configuration, participant, { signal }),
     ]);
     const isPublished = check.plan.leader !== undefined;
-    const missing = status?.unitProblems?.find(({ kind }) => kind === "missing");
+    const missing = findStartProblem(status);
     const leader = isPublished && !status?.cannotLead && !missing
       ? undefined
       : await askStatus(configuration, check.plan.from.participant, { signal });
@@ -78,7 +79,9 @@ export async function checkSwitchover(
     if (missing && !(isDefectCause(cause) && (leader === undefined || isDown(leader)))) {
       return unable(
         participant,
-        `${missing.unit} ${missing.detail} there; attach it, or use \`masterd switchover --force\``,
+        `${missing.unit} ${missing.detail}${
+          missing.kind === "missing" ? " there; attach it" : ". Correct that there"
+        }, or use \`masterd switchover --force\``,
       );
     }
     const neededRank = lowestRank({ leader, target: status }, { to, cause });

@@ -36,12 +36,13 @@ has_cases_of() { # NAME
 prepare_unit_cases() {
   local layers=(e2fsprogs)
   if has_cases_of databases; then layers+=(mariadb-server redis-server); fi
-  if has_cases_of ocf; then layers+=(resource-agents); fi
+  if has_cases_of ocf || has_cases_of ocf_files || has_cases_of ocf_stops; then layers+=(resource-agents); fi
   if has_cases_of fencing || has_cases_of secure_upgrade || [[ -n "${FENCED:-}" ]]; then
     layers+=(fence-agents)
     tools/apt.sh ipmi_sim=openipmi
   fi
   tests/packages/image.sh "${layers[@]}"
+  ! has_cases_of ocf_stops || tools/apt.sh python3=python3
   ! has_cases_of file_systems || tools/apt.sh /sbin/mkfs.xfs=xfsprogs /sbin/mkfs.btrfs=btrfs-progs
   ! has_cases_of file_systems || [[ ! -c /dev/mapper/control ]] || tools/apt.sh /sbin/lvm=lvm2
   ! has_cases_of upgrade || WITHOUT_MEMBERS="${WITHOUT_MEMBERS:-$(tests/support/earlier_release.sh 78575291)}"
@@ -49,7 +50,11 @@ prepare_unit_cases() {
     WITHOUT_TEMPLATES="${WITHOUT_TEMPLATES:-$(tests/support/earlier_release.sh 62f1c9f6)}"
   fi
   ! has_cases_of secure_upgrade || PREVIOUS="${PREVIOUS:-$(tests/support/earlier_release.sh)}"
-  export PREVIOUS WITHOUT_MEMBERS WITHOUT_TEMPLATES UNIT_CASE_LAYERS="${layers[*]}"
+  if has_cases_of ocf; then
+    WITH_RECIPE="${WITH_RECIPE:-$(tests/support/earlier_release.sh abce8636)}"
+    [[ -n "${PACKAGES:-}" ]] || { tools/build/dist.sh "${HOSTTYPE}" && tools/build/packages.sh dist "${HOSTTYPE}" && PACKAGES=dist; }
+  fi
+  export PACKAGES WITH_RECIPE PREVIOUS WITHOUT_MEMBERS WITHOUT_TEMPLATES UNIT_CASE_LAYERS="${layers[*]}"
 }
 
 main() {

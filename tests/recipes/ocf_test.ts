@@ -1,7 +1,11 @@
-/** The wrapper of docs/ocf.md with a scripted agent. tests/packages/unit_cases/cases/ocf.sh has systemd and real agents. */
+/** The runner of docs/ocf.md with a scripted agent. tests/packages/unit_cases/cases/ocf*.sh have systemd and real agents. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { Gates } from "../../src/supervisor/units/gate.ts";
+import { announceStops } from "../../src/supervisor/units/ocf/stop_times.ts";
+import { HostUnits } from "../../src/supervisor/units/host_units.ts";
+import { LINUX } from "../../src/supervisor/units/system.ts";
+import { until } from "../support/until.ts";
 import { gateFiles, RUN_DIRECTORY } from "../../src/supervisor/units/drop_in.ts";
 
 const WRAPPER = new URL("../../examples/ocf/ocf-run.sh", import.meta.url).pathname;
@@ -28,12 +32,43 @@ class Host implements Disposable {
     Deno.writeTextFileSync(`${this.root}/conf/ocf/${name}`, first + lines, { mode: 0o644 });
   }
 
-  run(words: string, env: Record<string, string> = {}): { result: number | string; text: string } {
+  command(argv: string[], env: Record<string, string> = {}): Deno.Command {
     const { root } = this;
-    const { code, signal, stdout, stderr } = new Deno.Command(WRAPPER, {
-      args: words.split(" "),
+    return new Deno.Command(argv[0]!, {
+      args: argv.slice(1),
       env: { OCF_ROOT: root, OCF_RUN_PREFIX: root, MASTERD_CONF_DIR: `${root}/conf`, ...env },
-    }).outputSync();
+    });
+  }
+
+  /** Runs a script in a network of its own, with the link `lan`. `$0` is the runner. */
+  inNetwork(script: string): string {
+    const prepare =
+      "PATH=$PATH:/usr/sbin:/sbin; ip link set lo up; ip link add lan up type veth peer name other; " +
+      "ip link set other up; ip address add 10.9.0.1/24 dev lan";
+    const { success, stdout, stderr } = this.command(
+      ["unshare", "--map-root-user", "--net", "bash", "-ec", `${prepare}; ${script}`, WRAPPER],
+    ).outputSync();
+    assert.ok(success, new TextDecoder().decode(stderr));
+    return new TextDecoder().decode(stdout);
+  }
+
+  /** Does for these resources what a leader does before their start, and returns what its cleanup does first. */
+  lead(...names: string[]): (timeoutMs: number) => void {
+    const units = new HostUnits(names.map((name) => `ocf@${name}.service`), {
+      ...LINUX,
+      runDirectory: this.root + RUN_DIRECTORY,
+    });
+    units.gates.prepare();
+    units.listed.forEach((unit) => units.gates.open(unit, {}));
+    return (timeoutMs) => {
+      announceStops(units, { timeoutMs, hasLaterStep: false });
+      units.gates.remove();
+    };
+  }
+
+  run(words: string, env: Record<string, string> = {}): { result: number | string; text: string } {
+    const { code, signal, stdout, stderr } = this.command([WRAPPER, ...words.split(" ")], env)
+      .outputSync();
     const decoder = new TextDecoder();
     return { result: signal ?? code, text: decoder.decode(stdout) + decoder.decode(stderr) };
   }
@@ -214,6 +249,92 @@ Deno.test("ocf-run ends the report of a failed probe if an operator has deleted 
   assert.ok(host.isReported("one"));
   assert.equal(host.run("stop one", { MASTERD_CONF_DIR: "" }).result, 0);
   assert.equal(host.isReported("one"), false);
+});
+
+const IN_UNIT = { SERVICE_RESULT: "success" };
+const NOTE_TIME = "stop=echo $OCF_RESKEY_CRM_meta_timeout >>told";
+
+Deno.test("A stop is told what is left of a cleanup, and otherwise action-timeout", () => {
+  const toldIn = (timeoutMs: number | undefined, env = IN_UNIT): number => {
+    using host = new Host();
+    host.define("last", `action-timeout=900\n${NOTE_TIME}`);
+    const cleanUp = host.lead("first", "second", "last");
+    host.run("start last");
+    if (timeoutMs !== undefined) cleanUp(timeoutMs);
+    assert.equal(host.run("stop last", env).result, 0);
+    return Number(host.read("told"));
+  };
+  const told = toldIn(600_000);
+  assert.ok(told > 500_000 && told <= 597_000, `${told}`);
+  assert.equal(toldIn(3500), 2000);
+  assert.equal(toldIn(2_000_000), 900_000);
+  assert.equal(toldIn(undefined), 900_000);
+  // An operator's stop.
+  assert.equal(toldIn(3500, { SERVICE_RESULT: "" }), 900_000);
+});
+
+Deno.test("A stop that exceeds the time of the cleanup is not killed", () => {
+  using host = new Host();
+  host.define("one", "stop=sleep 2.5");
+  host.run("start one");
+  host.lead("one")(1);
+  assert.deepEqual(host.run("stop one", IN_UNIT), { result: 0, text: "" });
+});
+
+Deno.test("A cleanup during an orderly stop repeats it with the time that is left", async () => {
+  using host = new Host();
+  const wait =
+    "[ $OCF_RESKEY_CRM_meta_timeout != 2000 ] || touch forced; until [ -e forced ]; do sleep 0.1; done; echo >>ended";
+  host.define("one", `action-timeout=900\n${NOTE_TIME}; ${wait}`);
+  const cleanUp = host.lead("one");
+  host.run("start one");
+  const stop = host.command([WRAPPER, "stop", "one"], IN_UNIT).output();
+  await until(() => existsSync(`${host.root}/told`), Boolean);
+  cleanUp(1);
+  assert.ok((await stop).success);
+  assert.deepEqual([host.read("told"), host.read("ended")], ["900000\n2000\n", "\n\n"]);
+});
+
+/** Its stop succeeds, and does nothing. */
+function defineAddress(host: Host, type: string, lines: string): void {
+  Deno.copyFileSync(`${host.root}/resource.d/test/Script`, `${host.root}/resource.d/test/${type}`);
+  host.define("one", lines, `agent=ocf:test:${type}\n`);
+}
+
+Deno.test("ocf-run removes the address that a stop has left, and no other", () => {
+  const cases = [
+    ["IPaddr2", "ip=10.9.0.9", "10.9.0.9/24", "lan", false],
+    ["IPaddr", "ip=10.9.0.9\nnic=lan:0", "10.9.0.9/32", "lan", false],
+    ["IPaddr2", "ip=10.9.0.9/24", "10.9.0.9/24", "lan", false],
+    ["IPv6addr", "ipv6addr=FD00:0::09", "fd00::9/64", "lan", false],
+    ["IPaddr2", "ip=10.9.0.9", "10.9.0.9/32", "lo", true],
+    ["IPaddr2", "ip=10.9.0.9\nnic=lan", "10.9.0.9/32", "other", true],
+    ["IPaddr2", "ip=any", "10.9.0.9/24", "lan", true],
+    ["IPaddr2", "ip=10.9.0.999", "10.9.0.9/24", "lan", true],
+    ["Route", "ip=10.9.0.9", "10.9.0.9/24", "lan", true],
+  ] as const;
+  for (const [type, lines, address, link, stays] of cases) {
+    using host = new Host();
+    defineAddress(host, type, lines);
+    const left = host.inNetwork(
+      `$0 start one; ip address add ${address} dev ${link}; ip link set other down; $0 stop one >&2; ip -o address`,
+    );
+    assert.deepEqual(
+      [left.includes(` ${address} `), left.includes(" 10.9.0.1/24 ")],
+      [stays, true],
+      lines,
+    );
+  }
+});
+
+Deno.test("An address that cannot be removed fails the stop, and keeps its mark", () => {
+  using host = new Host();
+  defineAddress(host, "IPaddr2", "ip=10.9.0.9\nprobe=exit 7");
+  const text = host.inNetwork(`$0 start one; ip address add 10.9.0.9/24 dev lan
+    ! setpriv --bounding-set -net_admin $0 stop one 2>&1 || exit; test -e ${host.mark("one")}
+    $0 probe >&2; ip -o address`);
+  assert.match(text, /the address is still there/);
+  assert.doesNotMatch(text, /10\.9\.0\.9/);
 });
 
 Deno.test("ocf-run looks for the gate where masterd puts it", () => {

@@ -2,7 +2,7 @@
 # Prints the path of the tarball of the previous release, or of the commit in the argument. It is built at the first use.
 set -euo pipefail
 
-readonly COMMIT="${1:-e033bc66}"
+readonly COMMIT="${1:-abce8636}"
 readonly tarball="${PWD}/.cache/masterd-${COMMIT}.tar.gz" work="${PWD}/.cache/release.unfinished"
 if (($# == 0)) && [[ "$(git rev-parse --is-shallow-repository)" == true ]]; then
   echo "This shallow clone lacks the previous release, so the sources stand in for it. Run git fetch --unshallow." >&2

@@ -62,6 +62,9 @@ export function importProblem(file: string, specifier: string): string | undefin
   if (target === undefined) return packageProblem(layer, specifier);
   const isBundledFile = /^((bin|conf|docs|examples|third_party)\/|LICENSE$)/.test(target);
   if (isBundledFile && path === "src/hosts/bundled_file_list.ts") return undefined;
+  if (target.startsWith("examples/ocf/") && path === "src/supervisor/units/ocf/runner.ts") {
+    return undefined;
+  }
   if (target === "docs/reference/findings.md" && path === "src/api/finding_entries.ts") {
     return undefined;
   }

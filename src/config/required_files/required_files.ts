@@ -4,6 +4,7 @@
  */
 import { basename, dirname, join, resolve } from "node:path";
 import type { FileNeed } from "../../supervisor/launch/program_check.ts";
+import { isInstalledRunner } from "../../supervisor/units/ocf/files.ts";
 import { isMount, mountPointOf } from "../../supervisor/units/unit_name.ts";
 import type { Configuration } from "../configuration.ts";
 import type { Key } from "../key.ts";
@@ -74,7 +75,7 @@ export function requiredFiles(
     ...caFile
       ? [{ key: KEYS.jobmanagerReadyCaFile, kind: "configuration", path: caFile } as const]
       : [],
-  ].filter((file) => !isRestored(file));
+  ].filter((file) => !isRestored(file) && !isInstalledRunner(file.path, command.units));
 }
 
 function needsOf(

@@ -9,7 +9,7 @@ import type { Setting } from "../../config/setting_resolver.ts";
 import { DYNAMIC_PROPERTY } from "../../config/setting_resolver.ts";
 import { findUser, mayEnter, requirePrivileges } from "../../supervisor/launch/command_user.ts";
 import { secretFileWarning } from "../../auth/secret_file.ts";
-import { ocfFilesOf, ocfLines } from "../../supervisor/units/ocf_files.ts";
+import { ocfFilesOf, ocfLines } from "../../supervisor/units/ocf/files.ts";
 import { readUserFile, regularFile } from "../../base/text/text_file.ts";
 import { keytabWarning } from "./zookeeper_secrets.ts";
 import { sharedKeyOf } from "../../zookeeper/access/settings.ts";
@@ -51,7 +51,7 @@ export async function checkAccess(
 }
 
 async function ocfFileWarning(path: string): Promise<string | undefined> {
-  // The start of the resource reports a file that it cannot read.
+  // checkOcfResources() reports a file that cannot be read.
   const text = await readUserFile(path, { objection: regularFile(1) }).catch(() => "");
   return ocfLines(text).secret.length > 0 ? await secretFileWarning(path) : undefined;
 }

@@ -14,7 +14,7 @@ import {
 } from "../../supervisor/fencing/device_file.ts";
 import { type Findings, joinFindings, type Loaded, problemAt } from "./installation.ts";
 
-/** Set by the operations that call check-config or install-units, which an unusable device must not block. */
+/** Set by the operations that call check-config or install-units, which an unusable device or OCF resource must not block. */
 export const SKIP_FENCE_CHECK = "MASTERD_SKIP_FENCE_CHECK";
 
 /** It contacts no device. */

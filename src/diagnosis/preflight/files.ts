@@ -14,6 +14,7 @@ import { readCredentials } from "../../net/tls/files.ts";
 import type { TokenRole } from "../../auth/tokens.ts";
 import { readTokens } from "../../api/access/token_file.ts";
 import { StartError } from "../../base/start_error.ts";
+import { isInstalledRunner } from "../../supervisor/units/ocf/files.ts";
 import { isMount } from "../../supervisor/units/unit_name.ts";
 import type { LocalHostTest } from "./hosts.ts";
 import { type Findings, type Installation, type Loaded, problemAt } from "./installation.ts";
@@ -107,7 +108,10 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
   // A before-start hook may mount these programs.
   if (command !== undefined && command.beforeStart === undefined && !command.units?.some(isMount)) {
     addProgram(KEYS.jobmanagerCommand, guardedProcess(command).argv);
-    if (command.ready?.kind === "command") addProgram(KEYS.jobmanagerReady, command.ready.argv);
+    const { ready, units } = command;
+    if (ready?.kind === "command" && !isInstalledRunner(ready.argv[0], units)) {
+      addProgram(KEYS.jobmanagerReady, ready.argv);
+    }
   }
   const check = configuration.hostCheck?.target;
   if (check?.kind === "command") addProgram(KEYS.hostCheck, check.argv);

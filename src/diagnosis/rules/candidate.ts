@@ -25,6 +25,7 @@ import { listed } from "../../base/text/phrases.ts";
 import { CHECK_HOST, isSilent } from "./silent_hosts.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { programWords } from "../../supervisor/program_words.ts";
+import { findStartProblem } from "../../supervisor/units/unit_status.ts";
 
 /** Finds out whether one master leads or can take over; if not, the finding contains the reason. */
 export function diagnoseCandidate(snapshot: ClusterSnapshot, name: string): Finding {
@@ -136,6 +137,11 @@ function ownObstacle(
   }
   const ipFailure = virtualIpFailure(status);
   if (ipFailure) return no("virtual-ip-unusable", `${name} ${ipFailure}`, VIRTUAL_IP_ADVICE);
+  const problem = findStartProblem(status);
+  if (problem) {
+    const sentence = `${name} could not start its units: ${problem.unit} ${problem.detail}`;
+    return no("not-ready", sentence, "Correct that there. It still tries in a failover");
+  }
   const pause = seenElection(snapshot)?.pause;
   if (pause === undefined) return undefined;
   const sentence =

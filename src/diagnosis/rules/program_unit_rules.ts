@@ -2,6 +2,7 @@
 
 import { listed } from "../../base/text/phrases.ts";
 import { quoted } from "../../base/text/shell_word.ts";
+import { KEYS } from "../../config/keys.ts";
 import type { UnitProblem } from "../../supervisor/units/unit_status.ts";
 import { judgeService } from "../service.ts";
 import { actingLeader, answering, type ClusterSnapshot } from "../snapshot.ts";
@@ -88,6 +89,31 @@ export const UNIT_PROBLEM_RULES: readonly Rule[] = [
     sentence: (facts) => `A standby could not mount its disk: ${facts}`,
     advice: () =>
       "Attach the disk to that host, or correct /etc/fstab there. If a unit provides the device, list it before the mount",
+  }),
+  rule({
+    name: "ocf-cannot-start",
+    severity: "warning",
+    isLong: true,
+    when: (snapshot) => describeProblems(snapshot, "unstartable"),
+    // The file of a resource that has left the list may be gone before the restart. Each switchover checks its target.
+    isToleratedIn: (snapshot) =>
+      answering(snapshot).every(({ status, configuration }) =>
+        !status.unitProblems?.some(({ kind }) => kind === "unstartable") ||
+        configuration?.unapplied.some(({ name }) => name === KEYS.jobmanagerUnits.name)
+      ),
+    sentence: (facts) => `A master could not start an OCF resource: ${facts}`,
+    advice: () =>
+      "Correct the file and run `masterd deploy-cluster`, or install what that host lacks. A resource that runs is not affected",
+  }),
+  rule({
+    name: "ocf-runner-edited",
+    ...TOLERATED,
+    when: (snapshot) => describeProblems(snapshot, "edited"),
+    sentence: (facts) =>
+      `masterd does not upgrade an edited runner of OCF agents, so it may lack fixes: ${facts}`,
+    advice: () =>
+      "`masterd install-units` writes the file of this version beside it. On that host, run `mv FILE.new FILE` and " +
+      "`systemctl daemon-reload`. Make changes of a unit with `systemctl edit`",
   }),
   rule({
     name: "unit-empty",

@@ -1,5 +1,5 @@
 import { createHash } from "node:crypto";
-import { isOcfFile } from "../../supervisor/units/ocf_files.ts";
+import { isOcfFile } from "../../supervisor/units/ocf/files.ts";
 import { OperationError } from "../errors.ts";
 
 /** The parts of an installation that a version can contain. */

@@ -8,7 +8,7 @@ import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { KEYS } from "../../config/keys.ts";
 import { isDiskCheck, isListed, type Member } from "../../supervisor/units/members.ts";
-import { factsOf } from "../program_units/protection.ts";
+import { factsOf } from "../program_units/host_queries.ts";
 import { SKIP_FENCE_CHECK } from "../../diagnosis/preflight/fencing.ts";
 import { FENCE_REFUSAL } from "../units/downgrade.ts";
 import { predates } from "../../base/features.ts";

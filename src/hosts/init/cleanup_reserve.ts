@@ -37,7 +37,7 @@ export function knownShortReserve(
 }
 
 /** The plan that is chosen reports what is invalid. */
-function isValidAnd(test: () => boolean): boolean {
+export function isValidAnd(test: () => boolean): boolean {
   try {
     return test();
   } catch (error) {

@@ -10,7 +10,7 @@ import { delay } from "../../base/async/delay.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { realPath } from "../daemons/settings.ts";
 import { deployFiles, requireDeployable } from "../deploy/deploy.ts";
-import { ocfFilesOf } from "../../supervisor/units/ocf_files.ts";
+import { ocfFilesOf } from "../../supervisor/units/ocf/files.ts";
 import { OperationError } from "../errors.ts";
 import type { Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";

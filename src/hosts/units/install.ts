@@ -281,7 +281,7 @@ async function writeUnits(
   if (serverData.length > 0) await prepareServerAccount(serverData, setup);
   if (!existsSync(setup.environmentFile)) {
     await systemd.write(environmentName(systemd, setup), environmentText(Deno.env.toObject()), {
-      isPrivate: true,
+      mode: "600",
     });
   }
   for (const { name, text, releaseText } of changed) {
@@ -322,7 +322,7 @@ async function updateEnvironment(setup: Setup): Promise<void> {
   if (old === undefined) return;
   const { text, notes } = followLogin(old, environment);
   if (text.trim() !== old) {
-    await systemd.write(environmentName(systemd, setup), text, { isPrivate: true });
+    await systemd.write(environmentName(systemd, setup), text, { mode: "600" });
   }
   for (const note of notes) output.print(`${environmentFile} ${note}`);
 }

@@ -76,12 +76,12 @@ export class Systemd {
   }
 
   /** Replaces a file, by default in the directory of the units, so that a power failure leaves the old or the new one. */
-  async write(name: string, text: string, { isPrivate = false } = {}): Promise<void> {
+  async write(name: string, text: string, { mode = "644" } = {}): Promise<void> {
     // sudo keeps the umask of its caller, who must be able to read the directory later.
     const script =
-      'umask 022 && mkdir -p "${0%/*}" && umask "$1" && cat >"$0.$$" && sync "$0.$$" && ' +
-      'mv "$0.$$" "$0"';
-    const argv = ["sh", "-c", script, resolve(this.directory, name), isPrivate ? "077" : "022"];
+      'umask 022 && mkdir -p "${0%/*}" && umask 077 && cat >"$0.$$" && chmod "$1" "$0.$$" && ' +
+      'sync "$0.$$" && mv "$0.$$" "$0"';
+    const argv = ["sh", "-c", script, resolve(this.directory, name), mode];
     await this.run(argv, { input: text });
   }
 

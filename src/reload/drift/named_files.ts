@@ -4,7 +4,7 @@ import { join, relative, resolve } from "node:path";
 import { covers } from "../../api/configuration_report.ts";
 import type { ConfigurationSource } from "../../config/sources.ts";
 import { fileVersion } from "../../os/files.ts";
-import { isOcfFile, ocfFilesOf, ocfLines } from "../../supervisor/units/ocf_files.ts";
+import { isOcfFile, ocfFilesOf, ocfLines } from "../../supervisor/units/ocf/files.ts";
 
 /** A file or directory in `conf` at one moment. */
 export interface FileState {

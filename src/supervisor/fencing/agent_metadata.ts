@@ -1,13 +1,14 @@
 /** Asks a fence agent what it can do, and decides whether its "off" can be a proof. It contacts no device. */
 import { basename } from "node:path";
 import { runTool } from "../../os/run_tool.ts";
+import { type AgentParameter, attributeOf, parseParameters, tagsOf } from "../agent_parameters.ts";
 import { hasFailedToStart } from "./agent_output.ts";
 
 export interface AgentMetadata {
   /** That of its file, and the one that it reports, which differs for a wrapper. */
   readonly names: readonly string[];
   /** By their names with underscores. Empty for an agent without metadata. */
-  readonly parameters: ReadonlyMap<string, { isSwitch: boolean; fallback?: string }>;
+  readonly parameters: ReadonlyMap<string, AgentParameter>;
   /** Why this host cannot use it. */
   readonly problem?: string;
   readonly isMissing?: boolean;
@@ -62,22 +63,11 @@ export function agentEnvironment(): Record<string, string> {
   };
 }
 
-/** Agents do not escape their descriptions, so an XML parser would reject some of them. */
 function parseMetadata(agent: string, xml: string): AgentMetadata {
-  const tags = (text: string, name: string): string[] =>
-    text.match(new RegExp(`<${name}\\s[^>]*>`, "g")) ?? [];
-  const reported = tags(xml, "resource-agent").flatMap((tag) => attribute(tag, "name") ?? []);
+  const reported = tagsOf(xml, "resource-agent").flatMap((tag) => attributeOf(tag, "name") ?? []);
   const names = [basename(agent), ...reported];
-  const parameters = new Map(
-    xml.split(/(?=<parameter\s)/).flatMap((part) => {
-      const name = attribute(tags(part, "parameter")[0], "name");
-      const [content] = tags(part, "content");
-      const isSwitch = attribute(content, "type") === "boolean";
-      const parameter = { isSwitch, fallback: attribute(content, "default") };
-      return name === undefined ? [] : [[name.replaceAll("-", "_"), parameter] as const];
-    }),
-  );
-  const objection = findObjection(names, tags(xml, "action"));
+  const parameters = parseParameters(xml);
+  const objection = findObjection(names, tagsOf(xml, "action"));
   const warning = names.includes("fence_dummy")
     ? `${agent} switches no power, so two copies can run; use it only for trials`
     : undefined;
@@ -92,12 +82,8 @@ function findObjection(names: readonly string[], actions: readonly string[]): st
   if (names.some((name) => WITHOUT_POWER.test(name))) {
     return `switches no power, so the processes of a host can continue; ${USE_ANOTHER}`;
   }
-  const offered = actions.map((tag) => attribute(tag, "name"));
+  const offered = actions.map((tag) => attributeOf(tag, "name"));
   const lacking = ["status", "off"].find((action) => !offered.includes(action));
   if (actions.length === 0 || lacking === undefined) return undefined;
   return `lacks the action "${lacking}", so it cannot prove that a host is off; ${USE_ANOTHER}`;
-}
-
-function attribute(tag: string | undefined, name: string): string | undefined {
-  return new RegExp(`\\s${name}=(["'])(.*?)\\1`).exec(tag ?? "")?.[2];
 }

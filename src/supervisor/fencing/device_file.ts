@@ -2,7 +2,7 @@
 import { readdir } from "node:fs/promises";
 import { join } from "node:path";
 import { readSecretFile, SecretFileError } from "../../auth/secret_file.ts";
-import { nearest } from "../../base/text/edit_distance.ts";
+import { similarName } from "../agent_parameters.ts";
 import type { AgentMetadata } from "./agent_metadata.ts";
 import {
   type AgentOption,
@@ -104,9 +104,7 @@ function findMisfit(
   const parameter = parameters.get(name.replaceAll("-", "_"));
   if (parameter === undefined) {
     // The unknown name itself can be the start of a password.
-    const known = [...parameters.keys()];
-    const similar = nearest(name, known, name.length < 5 ? 1 : 2) ??
-      known.find((one) => name.length > 2 && one.startsWith(name));
+    const similar = similarName(name, [...parameters.keys()]);
     const advice = similar ? `did you mean ${similar}?` : `\`man ${agent}\` lists its options`;
     return `has an unknown name, which ${agent} ignores; ${advice}`;
   }

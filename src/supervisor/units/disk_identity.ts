@@ -23,6 +23,7 @@ import {
   mountsOf,
 } from "../../os/mounts.ts";
 import { RUN_DIRECTORY } from "./drop_in.ts";
+import type { UnitProperties } from "./systemctl.ts";
 
 /** Another file system than the listed one. `isCovering`: the listed one is mounted below it, on the same path. */
 export interface WrongMount {
@@ -128,4 +129,20 @@ function generationOf({ name }: BlockDevice): string | undefined {
 
 function recordPath(source: string): string {
   return `${RUN_DIRECTORY}/${encodeURIComponent(source)}.device`;
+}
+
+/** The block device or image file of a mount unit. */
+export function blockSourceOf(
+  { What = "", Options = "", Type = "" }: UnitProperties,
+): string | undefined {
+  const options = Options.split(",");
+  // Several hosts may mount a cluster file system, and the source of a FUSE mount can be a directory.
+  if (options.includes("bind") || options.includes("rbind") || /^(?:fuse|gfs2|ocfs2)/.test(Type)) {
+    return undefined;
+  }
+  const source = What.replace(
+    /^((?:PART)?(?:UUID|LABEL))="?([^"]*)"?$/,
+    (_, tag, value) => `/dev/disk/by-${tag.toLowerCase()}/${value}`,
+  );
+  return /^\/[^/]/.test(source) ? source : undefined;
 }

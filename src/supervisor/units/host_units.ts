@@ -2,11 +2,13 @@
 
 import { quoted } from "../../base/text/shell_word.ts";
 import { DiskHealth } from "./disk_health.ts";
+import { blockSourceOf } from "./disk_identity.ts";
 import { isProtected, requiresGate } from "./drop_in.ts";
 import { Gates } from "./gate.ts";
 import { type Member, memberOf, type Survey, surveyUnits, whyNeedsCleanup } from "./members.ts";
 import { LINUX, type UnitSystem } from "./system.ts";
 import {
+  haveStopActionsSucceeded,
   isSettled,
   isUnitStopped,
   parseUnitProperties,
@@ -163,7 +165,8 @@ export class HostUnits implements Survey {
   }
 
   async stateOf(name: string, signal: AbortSignal): Promise<UnitProperties> {
-    return (await showUnits([name], { names: STATE, run: this.system.run, signal }))[0]!;
+    const names = `${STATE},ExecStop,ExecStopPost`;
+    return (await showUnits([name], { names, run: this.system.run, signal }))[0]!;
   }
 
   /** Why a resource in this state is not released. `systemctl stop` succeeds even if ExecStop= fails. */
@@ -174,6 +177,7 @@ export class HostUnits implements Survey {
     // A start that exits with an error has had the chance to undo its work.
     const wasInterrupted = ["signal", "timeout", "core-dump", "oom-kill"].includes(unit.Result!);
     const isHeld = unit.ActiveState === "failed" &&
+      !(wasActive && this.#hasStoppedAfterOomKill(name, unit)) &&
       (wasActive || wasInterrupted || this.gates.has(name, "unreleased"));
     this.gates.set(name, "unreleased", isHeld);
     if (!isHeld) return undefined;
@@ -181,6 +185,15 @@ export class HostUnits implements Survey {
       ? `the start of ${name} was interrupted`
       : `the stop of ${name} has failed`;
     return `${fact}; undo its work, and run systemctl reset-failed ${quoted(name)}`;
+  }
+
+  /** The result of a unit is its first failure, so it says nothing about the stop that an OOM kill has caused. */
+  #hasStoppedAfterOomKill(name: string, unit: UnitProperties): boolean {
+    if (unit.Result !== "oom-kill") return false;
+    const run = `${unit.InactiveExitTimestampMonotonic}`;
+    if (!haveStopActionsSucceeded(unit)) return this.gates.read(name, "stopped") === run;
+    this.gates.write(name, "stopped", run);
+    return true;
   }
 
   /** Adds what depends on the devices and the drop-in files of this host. */
@@ -227,18 +240,4 @@ export class HostUnits implements Survey {
       ...parseUnitProperties(await run(["systemctl", "cat", "--", unit!.Id!], signal)),
     );
   }
-}
-
-/** The block device or image file of a mount unit. */
-function blockSourceOf({ What = "", Options = "", Type = "" }: UnitProperties): string | undefined {
-  const options = Options.split(",");
-  // Several hosts may mount a cluster file system, and the source of a FUSE mount can be a directory.
-  if (options.includes("bind") || options.includes("rbind") || /^(?:fuse|gfs2|ocfs2)/.test(Type)) {
-    return undefined;
-  }
-  const source = What.replace(
-    /^((?:PART)?(?:UUID|LABEL))="?([^"]*)"?$/,
-    (_, tag, value) => `/dev/disk/by-${tag.toLowerCase()}/${value}`,
-  );
-  return /^\/[^/]/.test(source) ? source : undefined;
 }

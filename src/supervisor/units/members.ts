@@ -12,6 +12,7 @@ import {
   isBootTarget,
   isLogin,
   isMount,
+  isOcfUnit,
   isStandIn,
   isVital,
   standInOf,
@@ -90,7 +91,7 @@ export async function surveyUnits(
   }
 }
 
-/** Without its properties, a service counts as a daemon. */
+/** Without its properties, a service counts as a daemon, unless it is an OCF resource. */
 export function memberOf(
   name: string,
   { anchor = name, unit = {} }: { anchor?: string; unit?: UnitProperties } = {},
@@ -101,6 +102,10 @@ export function memberOf(
       ? name.replace(/(?:@.*)?\.socket$/, "@.service")
       : undefined;
     return { name, anchor, kind: "trigger", instances };
+  }
+  // Setup plans with such a unit before it installs the template.
+  if (isOcfUnit(name) && unit.LoadState !== "loaded") {
+    return { name, anchor, kind: "resource", hasStopAction: true };
   }
   const hasStopAction = Boolean(
     unit.ExecStopPost || unit.RemainAfterExit === "yes" && unit.ExecStop,

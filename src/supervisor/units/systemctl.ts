@@ -72,6 +72,17 @@ export function unitCondition(
   return state === "active" ? "active" : "ended";
 }
 
+/** Whether all stop actions have run since the last start, and succeeded. systemd forgets that in a daemon-reload. */
+export function haveStopActionsSucceeded({ ExecStop, ExecStopPost }: UnitProperties): boolean {
+  const commands = [ExecStop, ExecStopPost].flatMap((text) => text ? text.split("\n") : []);
+  return commands.length > 0 && commands.every((command) => {
+    const [, ignoresErrors, code, status] =
+      /; ignore_errors=(\w+) ;[^;]*;[^;]*;[^;]*; code=(\w+) ; status=(\d+)\S* \}$/.exec(command) ??
+        [];
+    return ignoresErrors === "yes" || code === "exited" && status === "0";
+  });
+}
+
 /** Whether systemd has nothing left to do for the unit. */
 export function isSettled(unit: UnitProperties): boolean {
   return unitCondition(unit) !== "changing" && unit.ActiveState !== "deactivating";

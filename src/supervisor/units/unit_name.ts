@@ -61,6 +61,25 @@ export function isMount(unit: string): boolean {
   return typeOf(unit) === "mount";
 }
 
+export function isOcfUnit(unit: string): boolean {
+  return /^ocf@[^/\s]+\.service$/.test(unit);
+}
+
+/** The unit that systemd makes of a line of fstab. `path` is normalized. */
+export function mountUnitOf(path: string): string {
+  const escaped = path.slice(1).replace(
+    /^\.|[^\w:./]/gu,
+    (text) =>
+      [...new TextEncoder().encode(text)].map((byte) => `\\x${byte.toString(16).padStart(2, "0")}`)
+        .join(""),
+  );
+  return `${escaped.replaceAll("/", "-") || "-"}.mount`;
+}
+
+export function fstabField(text: string): string {
+  return text.replace(/[ \t\n\\]/g, (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`);
+}
+
 /** The name of a mount unit is its escaped path. */
 export function mountPointOf(unit: string): string {
   return unescape(`/${unit.replace(/\.mount$/, "").replaceAll("-", "/").replaceAll("\\x", "%")}`);

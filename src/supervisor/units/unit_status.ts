@@ -23,13 +23,15 @@ export interface UnitStep {
 /**
  * - `unsafe`: setup would refuse it now.
  * - `unprotected`: it depends on a listed unit, and has no drop-in file.
- * - `outdated`: its drop-in file differs from what setup would write now.
+ * - `outdated`: its drop-in file, or the runner of OCF agents, differs from what setup would write now.
  * - `escaped`: its main process is outside its cgroup.
  * - `empty`: this oneshot service has lost all its lasting processes, and there is no health check.
  * - `stray`: it depends on a listed unit, and is active although this master does not run the units.
  * - `unprobed`: this OCF resource was started before the boot, and is not known to be stopped.
  * - `stalled`: the device of this mount has requests in flight, and completes none.
  * - `missing`: this standby lacks the device of this mount, and nothing would provide it at the start.
+ * - `unstartable`: the file, the agent or the runner of this OCF resource is missing or wrong.
+ * - `edited`: an operator has changed the runner of OCF agents, so masterd does not upgrade it.
  * - `needs-cleanup`: a kill may not end it, although the times of the configuration count on that.
  */
 export const UNIT_PROBLEMS = [
@@ -43,6 +45,8 @@ export const UNIT_PROBLEMS = [
   "missing",
   "needs-cleanup",
   "empty",
+  "unstartable",
+  "edited",
 ] as const;
 
 export interface UnitProblem {
@@ -50,6 +54,11 @@ export interface UnitProblem {
   unit: string;
   /** Continues a sentence that begins with the unit. For `unsafe` and `needs-cleanup`, it ends with the remedy. */
   detail: string;
+}
+
+/** What would fail the start on a standby. It still tries in a failover, which has nothing to lose. */
+export function findStartProblem({ unitProblems }: UnitReport = {}): UnitProblem | undefined {
+  return unitProblems?.find(({ kind }) => kind === "missing" || kind === "unstartable");
 }
 
 /** The file system of a listed mount, which the kernel of a host has, or below which its stop actions are about to run. */

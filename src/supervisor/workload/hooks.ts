@@ -5,6 +5,7 @@ import type { Cleanup, HookCall } from "../command_options.ts";
 import { HostResource } from "../drbd/resource.ts";
 import { cleanUpUnits, killUnits } from "../units/cleanup.ts";
 import { HostUnits } from "../units/host_units.ts";
+import { announceStops } from "../units/ocf/stop_times.ts";
 import type { UnitSystem } from "../units/system.ts";
 import { runScript, type ScriptOptions } from "./script.ts";
 import {
@@ -57,13 +58,16 @@ export async function runAfterStop(
   const { units, argv, drbd, timeoutMs, sparesDiskUsers } = afterStop;
   const deadline = monotonicNow() + timeoutMs;
   const leftMs = (): number => Math.max(1, Math.round(deadline - monotonicNow()));
-  const endUnits = (hasHook: boolean): Promise<Remains | undefined> =>
-    cleanUpUnits(new HostUnits(units, options.unitSystem), {
+  const endUnits = (hasHook: boolean): Promise<Remains | undefined> => {
+    const host = new HostUnits(units, options.unitSystem);
+    announceStops(host, { timeoutMs: leftMs(), hasLaterStep: hasHook || drbd !== undefined });
+    return cleanUpUnits(host, {
       timeoutMs: leftMs(),
       isForced: options.isForced && !sparesDiskUsers,
       hasHook,
       logger: options.logger,
     });
+  };
   let remains = await endUnits(argv !== undefined);
   let failed: Remains | undefined;
   if (argv !== undefined) {
@@ -131,9 +135,13 @@ export async function cleanUpWorkload(
       return undefined;
     });
   // Before the search, which takes time. The cleanup below repeats this, and reports a failure.
-  const { units } = workload.afterStop ?? {};
+  const { units, timeoutMs = 0, argv, drbd } = workload.afterStop ?? {};
   if (units) {
-    await Promise.try(() => killUnits(new HostUnits(units, options.unitSystem))).catch(() => {});
+    await Promise.try(() => {
+      const host = new HostUnits(units, options.unitSystem);
+      announceStops(host, { timeoutMs, hasLaterStep: (argv ?? drbd) !== undefined });
+      killUnits(host);
+    }).catch(() => {});
   }
   let left = await killAll();
   // Also if processes survive, because the hook may have the means to stop them.

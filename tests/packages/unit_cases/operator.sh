@@ -52,7 +52,7 @@ uninstall() {
   local n
   [[ -n "${installed}" ]] || return 0
   run './masterd stop-cluster; ./masterd stop-zookeeper-quorum; ./masterd remove-units'
-  on_both '! find /etc/systemd/system -name "zz-masterd*" | grep .'
+  on_both '! find /etc/systemd/system /usr/local/sbin -name "zz-masterd*" -o -name "ocf[-@]*" ! -type d | grep .'
   for n in 1 2 3; do on "${n}" 'rm -r /opt/masterd; systemctl reset-failed'; done
   installed=''
 }

@@ -35,6 +35,7 @@ export const TABLE: Table = {
     "packages/unit_cases/cases/disks.sh": ["disk-held"],
     "packages/unit_fit.sh": ["unit-mismatch"],
     "packages/unit_cases/cases/operations.sh": ["drop-in-outdated", "unit-unprotected"],
+    "packages/unit_cases/cases/ocf_files.sh": ["ocf-cannot-start", "ocf-runner-edited"],
     "packages/advice.sh": [
       ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
       ...["removed-master", "servers-missing", "unlisted-masters", "virtual-ip-unusable"],

@@ -230,3 +230,36 @@ test("drop-in files of 0.4.0 keep working, and are reported", SHOP, async (host)
   assert.deepEqual(await host.problems(), host.listed.map((name) => `outdated ${name}`));
   assert.equal(await host.stop(), "stopped app, stopped db, stopped srv.mount, stopped vg");
 });
+
+/** As systemd 252 shows it. */
+function stopAction(end: string): string {
+  return `{ path=/bin/undo ; argv[]=/bin/undo a; b ; ignore_errors=no ; start_time=[n/a] ; stop_time=[n/a] ; pid=7 ; ${end} }`;
+}
+
+for (
+  const [end, isReleased] of [
+    ["code=exited ; status=0", true],
+    ["code=exited ; status=1", false],
+    ["code=killed ; status=15/TERM", false],
+    ["code=(null) ; status=0/0", false],
+  ] as const
+) {
+  test(
+    `after an OOM kill, a stop action with ${end} ${isReleased ? "is no" : "is a"} failed cleanup`,
+    {
+      "vg.service": RESOURCE,
+    },
+    async (host) => {
+      await host.lead();
+      const { file, state } = host.unit("vg");
+      Object.assign(state, { ActiveState: "failed", Result: "oom-kill" });
+      // The second one is what a daemon-reload leaves.
+      for (const shown of [end, "code=(null) ; status=0/0"]) {
+        file.ExecStop = stopAction(shown);
+        assert.equal(await host.crash() === undefined, isReleased);
+      }
+      state.InactiveExitTimestampMonotonic = ++state.ActiveEnterTimestampMonotonic;
+      assert.match(`${await host.crash()}`, /the stop of vg.service has failed/);
+    },
+  );
+}

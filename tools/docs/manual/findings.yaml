@@ -60,6 +60,20 @@ Program and addresses:
     remedy: >-
       Run `systemctl restart UNIT` on the leader. Add a health check with `--ready` of `init`, or as
       `masterd.jobmanager.ready`. That also ends the warning if those processes were meant to exit.
+  ocf-cannot-start:
+    meaning: >-
+      On a master, the file of an [OCF resource](ocf.md#the-file-of-a-resource) is missing or wrong,
+      or its agent or the runner is not installed. A resource that runs is not affected. A switchover
+      to that master needs `--force`.
+    remedy: >-
+      Correct the file and run `masterd deploy-cluster`, or install what the finding names.
+  ocf-runner-edited:
+    meaning: >-
+      A file of the [runner](ocf.md#the-runner) has been edited, so masterd does not replace it, and
+      it may lack fixes.
+    remedy: >-
+      `masterd install-units` writes the file of this version beside it. On that host, run
+      `mv FILE.new FILE` and `systemctl daemon-reload`.
   ocf-probe-failed:
     meaning: >-
       A host has started an OCF resource before its last boot, and the
@@ -96,7 +110,8 @@ Program and addresses:
       Run `masterd install-units`.
   drop-in-outdated:
     meaning: >-
-      The drop-in file of a unit differs from the one that this version would write.
+      The drop-in file of a unit, or the runner of OCF agents, differs from the one that this version
+      would write.
     remedy: >-
       Run `masterd install-units`.
   port-taken-on-standby:

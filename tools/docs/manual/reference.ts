@@ -36,7 +36,7 @@ export const ENVIRONMENT: Readonly<Record<EnvironmentVariable, string>> = {
   MASTERD_SSH_PARALLEL: "Number of hosts that are called at the same time (default: 16).",
   MASTERD_SSH_TIMEOUT: "Seconds for one call of a host (default: 600).",
   MASTERD_SKIP_FENCE_CHECK:
-    "If set, check-config and install-units do not check the fence devices.",
+    "If set, check-config and install-units do not check the fence devices, and check-config only warns of OCF resources.",
   MASTERD_RESTART_TIMEOUT: "Seconds for each daemon to recover in a rolling restart (default: 60).",
   MASTERD_START_TIMEOUT: "Seconds until a started daemon must be ready (default: 30).",
   MASTERD_STOP_TIMEOUT:

@@ -16,6 +16,7 @@ import { Interruption } from "../../interruption.ts";
 import { featuresOf } from "../../permissions.ts";
 import { describeServers, serverLine, versionWarnings } from "../../local_servers.ts";
 import { checkUnitLimits } from "../../../diagnosis/preflight/unit_limits.ts";
+import { checkOcfResources } from "../../../diagnosis/preflight/ocf.ts";
 import { checkFencing, SKIP_FENCE_CHECK } from "../../../diagnosis/preflight/fencing.ts";
 
 const REMOVALS = {
@@ -49,6 +50,10 @@ export async function checkConfig(context: CommandContext): Promise<number> {
     { problems: ownProblems, warnings: [...loaded.warnings, ...checkProtection(loaded)] },
     preflight,
     context.environment[SKIP_FENCE_CHECK] ? {} : await checkFencing(loaded, signal),
+    await checkOcfResources(loaded, {
+      onlyWarns: Boolean(context.environment[SKIP_FENCE_CHECK]),
+      signal,
+    }),
     { warnings: [...await checkAccess(loaded), ...ofServer] },
     { warnings: await checkUnitLimits(loaded.configuration, { signal }) },
     { warnings: versionWarnings(zookeeper) },

@@ -88,6 +88,14 @@ async function prepareUnit(
   const { updateUnit } = await import("../../../hosts/units/install.ts");
   const { unitNeeds } = await import("../../../hosts/units/needs.ts");
   await updateUnit(unit, { ...settings, readNeeds: () => unitNeeds(loaded, settings) });
+  const { units } = loaded.configuration.jobmanager.command ?? {};
+  if (units && unit.kind === "standalonesession") {
+    const { installOcfRunner } = await import("../../../hosts/program_units/ocf_runner.ts");
+    // The master reports what is left to do.
+    await installOcfRunner(units, settings).catch(({ message }) =>
+      settings.output.printError(`[WARN] Cannot update the runner of OCF agents: ${message}`)
+    );
+  }
   if (unit.kind !== "zookeeper") return undefined;
   const { readiness } = await import("../zoo_cfg/zoo_cfg.ts");
   const { responds } = await import("../../../hosts/daemons/apache_zookeeper.ts");

@@ -20,7 +20,7 @@ export const DEPLOY_CLUSTER: Declaration = {
     "dry-run": flag("Prints what would be changed"),
     "partial": flag("Switches the hosts that are ready, even if others fail"),
     "force": flag(
-      "Overwrites a newer deployment that this host has missed or another cluster on a witness, rolls back to revoked tokens, or accepts missing fence files",
+      "Overwrites a newer deployment that this host has missed or another cluster on a witness, rolls back to revoked tokens, or accepts missing fence files and wrong OCF files",
     ),
     "rollback": flag(
       "Switches the other hosts to their previous version, and prints how to restore this one",

@@ -38,7 +38,7 @@ export async function deployCluster(context: CommandContext): Promise<number> {
     const isForced = context.options.flag("force");
     const isRollback = mode === "rollback";
     if (!isRollback) await requireDeviceFiles(configuration, { ...operation, isForced });
-    const check = { ...operation, isOnlyForNewUnits: true };
+    const check = { ...operation, isOnlyForNewUnits: true, spreadsFiles: !isForced };
     const hasNewUnit = !isRollback && (await requireSafeUnits(configuration, check)).hasNewUnit;
     const finish = async (): Promise<void> => {
       // A master that boots before the rolling restart reads the new list, and starts only protected units.

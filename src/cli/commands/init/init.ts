@@ -13,7 +13,7 @@ import { knownShortReserve, withShortReserve } from "../../../hosts/init/cleanup
 import { describeStuns, describeTiming, MIN_FAILOVER_MS } from "../../../hosts/init/timing.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../../hosts/errors.ts";
-import { createConfFromExample } from "../../../hosts/example_conf.ts";
+import { completeConfFromExample, createConfFromExample } from "../../../hosts/example_conf.ts";
 import { HostCalls, type HostNote, mergeNotes } from "../../../hosts/host_calls.ts";
 import {
   compareFiles,
@@ -43,12 +43,13 @@ import {
   WEB_PORT,
   WITNESSES_NOTE,
 } from "../../../hosts/init/plan.ts";
+import { withOcfSettings } from "../../../hosts/init/ocf_settings.ts";
 import { findServerTiming } from "../../../hosts/init/server_timing.ts";
 import { tokenFile, tokenSettings } from "../../../hosts/init/tokens.ts";
 import { checkVirtualIps } from "../../../hosts/init/virtual_ip_checks.ts";
 import type { Operation } from "../../../hosts/installation.ts";
 import type { CommandContext } from "../../command_context.ts";
-import { type Directories, findDirectories } from "../../configuration_files.ts";
+import { type Directories, findDirectories, isConfDir } from "../../configuration_files.ts";
 import { asLocalFileError, printWarnings, UsageError } from "../../errors.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
 import { parseHostOperand, runOperation } from "../../host_operation.ts";
@@ -74,6 +75,7 @@ import {
   requireSuitableAgent,
   withFallback,
 } from "../../../hosts/init/fence_files.ts";
+import { OCF_DIRECTORY } from "../../../supervisor/units/ocf/files.ts";
 import { FENCE_DIRECTORY } from "../../../supervisor/fencing/device_file.ts";
 
 interface Plan {
@@ -111,7 +113,7 @@ export async function init(context: CommandContext): Promise<number> {
   const tokens = await tokenSettings(request, directories);
   const previous = await readGenerated(confDir, "flink-conf.yaml");
   const key = await chooseKey(request, context);
-  const asked: ClusterRequest = {
+  const given: ClusterRequest = {
     ...request,
     previous,
     previousZooCfg: await readGenerated(confDir, "zoo.cfg"),
@@ -126,6 +128,7 @@ export async function init(context: CommandContext): Promise<number> {
     planFiles(request, { hasKey: key !== undefined, hadWitnesses });
   const wasWritten = ({ open, bodies }: Plan): boolean =>
     [open, bodies].some((files) => isGeneratedFrom(previous ?? "", files["flink-conf.yaml"]));
+  const asked = withOcfSettings(given, (request) => wasWritten(planOf(request)));
   const known = knownShortReserve(asked, (request) => wasWritten(planOf(request)));
   const judgesUnits = known === undefined && !options.flag("skip-checks") &&
     !options.flag("dry-run");
@@ -206,7 +209,9 @@ export async function init(context: CommandContext): Promise<number> {
       .filter(({ isKept }) => !isKept);
     await warnOfChanges(configuration, { ...directories, context });
     await completeInstallation(context, { isNew: true });
-    await createConfFromExample(confDir);
+    // The operator writes the files of OCF resources first.
+    const isBegun = !isConfDir(confDir) && existsSync(join(confDir, OCF_DIRECTORY));
+    await (isBegun ? completeConfFromExample(confDir) : createConfFromExample(confDir));
     await writeFiles(changed, confDir);
 
     const { sessionTimeoutMs, toleratedMs } = timingOf(plan.request);

@@ -6,6 +6,7 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import type { DaemonSettings } from "../../../hosts/daemons/settings.ts";
 import { clusterHosts } from "../../../hosts/deploy/deploy.ts";
 import { configuredMasters, configuredServers, localHost } from "../../../hosts/host.ts";
+import { installOcfRunner } from "../../../hosts/program_units/ocf_runner.ts";
 import {
   protectProgramUnits,
   releaseProgramUnits,
@@ -111,6 +112,7 @@ async function installHere(options: readonly string[], caller: CommandContext): 
   if (starts) printWarnings(misspellingWarnings(loaded.given), context);
   if (restarts) await stopFormerWorkers(needs, settings);
   await installUnits(needs, { ...settings, options: units ? [...options, "--as-root"] : options });
+  const hasRunner = await installOcfRunner(units ?? [], settings);
   const hasProtected = facts !== undefined && await protectProgramUnits(facts, settings);
   return await runOperation(context, configuration, async (operation) => {
     const servers = needs.some(({ kind }) => kind === "zookeeper")
@@ -122,7 +124,8 @@ async function installHere(options: readonly string[], caller: CommandContext): 
     const restarted = restarts ? await restartLocalUnits(local) : [];
     const hasReleased = starts &&
       await releaseProgramUnits(configuration, { ...operation, isLocal: true });
-    const changed = hasProtected || hasReleased || started.length + restarted.length > 0 ||
+    const changed = hasRunner || hasProtected || hasReleased ||
+      started.length + restarted.length > 0 ||
       await installedVersion(settings) !== before;
     if (isJson) caller.print(JSON.stringify({ changed, started, restarted }));
     return EXIT_OK;

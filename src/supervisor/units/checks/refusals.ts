@@ -8,7 +8,7 @@ import type { Argv } from "../../command_options.ts";
 import { DROP_IN, dropInPath, protectableMembers } from "../drop_in.ts";
 import { isDiskCheck, isListed, type Member } from "../members.ts";
 import { isUnitStopped, namedUnits, type UnitProperties } from "../systemctl.ts";
-import { isMount, isVital, mountPointOf, shownName } from "../unit_name.ts";
+import { fstabField, isMount, isOcfUnit, isVital, mountPointOf, shownName } from "../unit_name.ts";
 import type { UnitFacts } from "./facts.ts";
 
 export interface UnitPlan {
@@ -117,11 +117,7 @@ function ofBindMounts(name: string, { host }: UnitFacts, { units }: UnitPlan): s
   // findmnt writes \x20 where fstab has \040.
   const decoded = (text: string): string =>
     unescape(text.replaceAll("%", "%25").replaceAll("\\x", "%"));
-  const field = (text: string): string =>
-    decoded(text).replace(
-      /[ \t\n\\]/g,
-      (one) => `\\${one.charCodeAt(0).toString(8).padStart(3, "0")}`,
-    );
+  const field = (text: string): string => fstabField(decoded(text));
   const startsIt = (option: string): boolean =>
     /^(?:auto$|x-systemd\.(?:automount|wanted-by|required-by))/.test(option);
   const remedies = (host.FstabBinds?.split("\n") ?? []).flatMap((line) => {
@@ -175,6 +171,8 @@ function ofControl(unit: UnitProperties, member: Member): string | undefined {
 
 function ofIdentity({ Name, Id, LoadState, Owner, IsOwn }: UnitProperties): string | undefined {
   if (LoadState === "masked") return `is masked; run systemctl unmask ${quoted(Name!)}`;
+  // Setup installs the template, and a master reports that it lacks it.
+  if (LoadState === "not-found" && isOcfUnit(Name!)) return undefined;
   if (LoadState !== "loaded") {
     return `is missing or invalid; ${
       isMount(Name!) ? "add it to /etc/fstab with noauto" : "install it"

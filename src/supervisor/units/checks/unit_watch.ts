@@ -14,9 +14,10 @@ import { isProtected, membersWithDropIn, protectionText, UNIT_DIRECTORY } from "
 import type { HostUnits } from "../host_units.ts";
 import { QUERY_TIMEOUT_MS } from "../jobs.ts";
 import { isDiskCheck, isListed, whyNeedsCleanup } from "../members.ts";
+import { ResourceWatch } from "../ocf/resource_watch.ts";
 import { namedUnits, unitCondition } from "../systemctl.ts";
 import type { StartedUnit } from "../unit_monitor.ts";
-import { isStandIn, shownName, typeOf } from "../unit_name.ts";
+import { isOcfUnit, isStandIn, shownName, typeOf } from "../unit_name.ts";
 import type { UnitProblem } from "../unit_status.ts";
 import { readUnitFacts } from "./facts.ts";
 import { findOccupiedPath, mountsWithoutProvider } from "./mount_checks.ts";
@@ -39,6 +40,7 @@ const PLACES = ["/etc/fstab", UNIT_DIRECTORY, "/usr/lib/systemd/system", "/run/s
 export class UnitWatch {
   readonly #host: HostUnits;
   readonly #options: WatchedSetup & { holdings: () => Holdings };
+  readonly #resources: ResourceWatch;
   #review: { version: string; at: number; problems: UnitProblem[] } | undefined;
   /** The mounts whose device must exist on a standby, too. */
   #needingDevice: readonly string[] = [];
@@ -49,6 +51,7 @@ export class UnitWatch {
   constructor(host: HostUnits, options: WatchedSetup & { holdings: () => Holdings }) {
     this.#host = host;
     this.#options = options;
+    this.#resources = new ResourceWatch(host.listed, { ...options, run: host.system.run });
   }
 
   /** For a unit that this master has not started. The kernel cannot tell a stop action from its daemon. */
@@ -65,6 +68,7 @@ export class UnitWatch {
   problems(started: readonly StartedUnit[]): UnitProblem[] {
     const { members, units, system } = this.#host;
     const problems = [
+      ...this.#resources.problems,
       ...this.#review?.problems ?? [],
       ...this.#diskProblems(),
       ...this.#reserveProblems(),
@@ -131,6 +135,9 @@ export class UnitWatch {
     this.#wrongMounts = this.#host.findWrongMounts().map((one) => ({ kind: "unsafe", ...one }));
     const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
     const reason = await abandonAfter((signal) => this.#survey(signal), limit);
+    // A disk that hangs must not hide the other results.
+    await abandonAfter((signal) => this.#resources.check(signal), limit)
+      .catch(() => signal.throwIfAborted());
     if (reason) return { reason, advice: "Run `masterd install-units`" };
     const { listed, units } = this.#host;
     this.#active = {
@@ -143,7 +150,9 @@ export class UnitWatch {
         ? { reason: `${unit} is masked`, advice: `Run \`systemctl unmask ${quoted(unit)}\` there` }
         : {
           reason: `${unit} is missing or invalid`,
-          advice: "Install or repair it there, and run `systemctl daemon-reload`",
+          advice: isOcfUnit(unit)
+            ? "Run `masterd install-units`"
+            : "Install or repair it there, and run `systemctl daemon-reload`",
         };
     }
     const occupied = await abandonAfter((signal) => this.#findOccupiedPath(signal), limit);

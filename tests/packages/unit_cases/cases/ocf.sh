@@ -7,18 +7,42 @@ code_block() { # PAGE NUMBER
   awk -v block="$2" '/^```/ { fences++; next } fences == 2 * block - 1' "$1" | sed "s/10\.0\.0\.9/${ADDRESS}/; s/10\.0\.0\./10.77.0./"
 }
 
-# The hosts have their packages. The group gets one more daemon, which its agent starts with `su -`.
-follow_ocf_page() {
+# Prints the commands of the page. The group gets one more daemon, which its agent starts with `su -`.
+ocf_page_commands() {
+  code_block docs/ocf.md 2
+  cat <<'END'
+printf '%s\n' agent=ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=infinity user=ann pidfile=/run/worker/pid \
+  'monitor_hook=test ! -e /test/slow || sleep 600; test ! -e /test/broken # password' >conf/ocf/worker
+chmod 600 conf/ocf/worker
+END
+  code_block docs/ocf.md 3 | sed "s/--unit ocf@web/--unit ocf@worker &/; ${FENCED:+s/--secure/& --fence fence_ipmilan/}" |
+    while IFS= read -r line; do
+      [[ -z "${FENCED:-}" || "${line}" != *deploy-cluster ]] || fence_files 1 2
+      echo "${line}"
+    done
+}
+
+# The hosts have their packages.
+prepare_ocf_hosts() {
   uninstall
-  on_both "set -e; hostname >/var/www/html/index.html; $(code_block docs/ocf.md 1 | sed '/^apt-get /d')"
+  on_both "set -e; rm -f /test/*; hostname >/var/www/html/index.html; $(code_block docs/ocf.md 1 | sed '/^apt-get /d')"
+  : >"${OCF_DOUBLES}"
+  observe_resources >>"${OCF_DOUBLES}" &
+  ocf_observer=$!
+}
+
+end_ocf_observer() {
+  kill -0 "${ocf_observer}"
+  rm "${OCF_DOUBLES}"
+  wait "${ocf_observer}"
+}
+
+follow_ocf_page() {
   on 1 install -D /dev/stdin /opt/masterd/masterd <"${MASTERD_BIN:-dist/masterd}"
   installed=ocf
-  on 1 "set -e; cd /opt/masterd; $(code_block docs/ocf.md 2)
-$(code_block docs/ocf.md 3)
-    printf '%s\n' agent=ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=infinity user=ann pidfile=/run/worker/pid \
-      'monitor_hook=test ! -e /test/slow || sleep 600; test ! -e /test/broken' password=sesame >conf/ocf/worker
-    chmod 600 conf/ocf/worker
-    $(code_block docs/ocf.md 4 | sed 's/--unit ocf@web/--unit ocf@worker &/; s/route web/route worker web/')" &>"${OUTPUT}"
+  on 1 "set -e; cd /opt/masterd; $(ocf_page_commands)" &>"${OUTPUT}"
+  not said 'WARN|warning'
+  on 1 test -e /opt/masterd/conf/haproxy.cfg
   is_healthy
   run ./masterd switchover --to host1:8081
 }
@@ -64,6 +88,8 @@ freeze_worker() { on "$1" "kill -STOP \$(cat /run/worker/pid)"; }
 
 ocf_files() {
   on 1 "grep ocf@worker.service /proc/\$(cat /run/worker/pid)/cgroup" >/dev/null
+  on 1 "! (( 0x\$(sed -n 's/^SigIgn:\s*//p' /proc/\$(cat /run/worker/pid)/status) & 1 << 12 ))"
+  [[ "$(on 1 systemctl show --value -p TasksMax ocf@worker)" == infinity ]]
   on 2 systemctl start ocf@route
   not has_resource 2 route
   [[ "$(on 2 stat -c %a /opt/masterd/conf/ocf/worker)" == 600 ]]
@@ -80,6 +106,7 @@ ocf_lost_hosts() {
   disconnect 1
   group_moves_to 2 partition
   reconnect 1
+  [[ -z "${FENCED:-}" ]] || was_power_cycled 1
   is_healthy
   run ./masterd switchover
   is_healthy
@@ -93,6 +120,7 @@ ocf_lost_hosts() {
   # It belongs to the units of other cases, which have no protection now.
   on 1 systemctl stop import.path
   group_moves_to 2 reboot
+  [[ -z "${FENCED:-}" ]] || forget_orders
 }
 
 ocf_failed_monitor_and_start() {
@@ -125,6 +153,7 @@ ocf_hanging_starts() {
   hang_start_on_host2
   crash_master 2
   group_moves_to 1 'crash during a start'
+  [[ -z "${FENCED:-}" ]] || { was_power_cycled 2 && on 2 'systemctl is-system-running --wait >/dev/null; systemctl stop import.path'; return; }
   on 2 '! ls /var/lib/ocf-run/* 2>/dev/null && systemctl reset-failed ocf@worker'
 }
 
@@ -135,6 +164,7 @@ ocf_failed_stop() {
   said 'the stop of ocf@jobs.service has failed'
   group_moves_to 1 'failed stop in a switchover'
   is_healthy
+  [[ -z "${FENCED:-}" ]] || { ocf_fenced_failed_stop; return; }
   crash_master 1
   # docs/guarantees.md names this case.
   wait_for 180 grep -q jobs "${OCF_DOUBLES}"
@@ -146,11 +176,19 @@ ocf_failed_stop() {
   wait_for 60 not says ocf@jobs ./masterd doctor
 }
 
+# The link outlasts the power-off, but nothing runs until the probe of the next boot has removed it.
+ocf_fenced_failed_stop() {
+  touch "${hosts_dir}/1/is_down"
+  crash_master 1
+  group_moves_to 2 'failed stop after a crash'
+  was_power_cycled 1
+  on 1 'systemctl is-system-running --wait >/dev/null; systemctl stop import.path'
+  rm "${hosts_dir}/1/is_down"
+  group_moves_to 2 'reboot after fencing'
+}
+
 case_ocf_page() {
-  local watcher
-  : >"${OCF_DOUBLES}"
-  observe_resources >>"${OCF_DOUBLES}" &
-  watcher=$!
+  prepare_ocf_hosts
   follow_ocf_page
   group_moves_to 1 setup
   ocf_files
@@ -164,9 +202,90 @@ case_ocf_page() {
   ocf_failed_monitor_and_start
   ocf_hanging_starts
   ocf_failed_stop
-  kill -0 "${watcher}"
-  rm "${OCF_DOUBLES}"
-  wait "${watcher}"
+  end_ocf_observer
+}
+
+# Other cases expect their cluster in /opt/masterd, so this one ends with such a cluster.
+case_ocf_package() {
+  local n
+  prepare_ocf_hosts
+  for n in 1 2 3; do cat "${PACKAGES}/masterd_"*"_$(dpkg --print-architecture).deb" | on "${n}" 'cat >m.deb && dpkg --install m.deb' >/dev/null; done
+  on 1 "set -e; $(ocf_page_commands | sed 's,\./masterd,masterd,; s,conf/,/etc/masterd/,')
+    masterd status --wait 240; masterd switchover --to host1:8081" &>"${OUTPUT}"
+  group_moves_to 1 'setup with a package'
+  on 1 masterd status --wait 240 &>"${OUTPUT}"
+  crash_master 1
+  group_moves_to 2 crash
+  on 1 'set -e; masterd status --wait 240; masterd stop-cluster; masterd stop-zookeeper-quorum; masterd remove-units' &>"${OUTPUT}"
+  on_both '! ls /usr/local/sbin/ocf-run /etc/systemd/system/{,*.wants/}ocf*.service 2>/dev/null | grep .'
+  for n in 1 2 3; do on "${n}" 'dpkg --purge masterd && rm -rf /etc/masterd /var/lib/masterd' &>"${OUTPUT}"; done
+  end_ocf_observer
+  plain_group
+}
+
+# The loop of the page of 0.7.0.
+copy_ocf_recipe() {
+  # shellcheck disable=SC2016
+  run 'for host in host1 host2; do
+    scp examples/ocf/ocf-run.sh $host:/usr/local/sbin/ocf-run
+    scp examples/ocf/*.service $host:/etc/systemd/system
+    ssh $host "chmod 755 /usr/local/sbin/ocf-run && systemctl enable ocf-probe"
+  done'
+}
+
+has_own_runner() { on "$1" cat /usr/local/sbin/ocf-run /etc/systemd/system/ocf{@,-probe}.service | cmp - <(cat examples/ocf/{ocf-run.sh,ocf{@,-probe}.service}); }
+count_starts() { on_both 'journalctl --quiet --unit ocf@web' | grep -c 'Starting ocf@web'; }
+
+# shellcheck disable=SC2088
+case_ocf_upgrade() {
+  local starts init="./masterd init host1 host2 --witness host3 --secure ${FENCED:+--fence fence_ipmilan}"
+  prepare_ocf_hosts
+  on 2 'mkdir old && tee old.tar.gz | tar -xz --strip-components=1 -C old && cp -a old /opt/masterd' <"${WITH_RECIPE}"
+  on 2 'rm -f new && install -D /dev/stdin new/masterd' <"${MASTERD_BIN:-dist/masterd}"
+  installed=ocf_upgrade
+  run "${init}"
+  copy_ocf_recipe
+  init+=" $(printf -- '--unit ocf@%s ' "${OCF_RESOURCES[@]}") --ready 'exec: /usr/local/sbin/ocf-run monitor ${OCF_RESOURCES[*]}'"
+  init+=' -D masterd.jobmanager.health-timeout=20s -D masterd.jobmanager.after-stop-timeout=10s'
+  run "$(ocf_page_commands | sed '/^\.\/masterd init/,$d')
+    ${init}; ${FENCED:+$(fence_files 1 2); ./masterd deploy-cluster;} ./masterd install-units; ./masterd switchover --to host1:8081"
+  group_moves_to 1 'setup of 0.7.0'
+  is_healthy
+
+  starts="$(count_starts)"
+  run '~/new/masterd upgrade ~/new/masterd'
+  group_moves_to 2 upgrade
+  has_own_runner 1 && has_own_runner 2
+  run "${init}"
+  said 'is up to date'
+  copy_ocf_recipe
+  run ./masterd install-units
+  wait_for 60 says 'All is well' ./masterd doctor
+  (($(count_starts) == starts + 1))
+  crash_master 2
+  group_moves_to 1 'crash after the upgrade'
+  is_healthy
+  run './masterd upgrade ~/old.tar.gz'
+  group_moves_to 2 downgrade
+  masters_run '~/old/masterd'
+  crash_master 2
+  group_moves_to 1 'crash after the downgrade'
+  is_healthy
+
+  # The runner changes below resources that the old one has started.
+  copy_ocf_recipe
+  run 'ssh host1 systemctl daemon-reload; ./masterd program restart'
+  is_healthy
+  starts="$(count_starts)"
+  run '~/new/masterd upgrade --no-restart ~/new/masterd'
+  on 1 'cd /opt/masterd && ./masterd install-units --local' &>"${OUTPUT}"
+  has_own_runner 1
+  on 1 ocf-run monitor "${OCF_RESOURCES[@]}"
+  (($(count_starts) == starts))
+  run ./masterd rolling-restart
+  group_moves_to 2 'stop by the new runner'
+  on 2 rm -r old new
+  end_ocf_observer
 }
 
 routes_of() { ip -n "host$1" route | sort; }

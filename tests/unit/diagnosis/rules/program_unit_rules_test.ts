@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { CheckPort } from "../../../../src/api/status.ts";
 import { clusterDocument } from "../../../../src/diagnosis/cluster_document.ts";
 import { parseMasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
+import { diagnoseCandidate } from "../../../../src/diagnosis/rules/candidate.ts";
 import { applyRules, diagnose } from "../../../../src/diagnosis/rules/diagnosis.ts";
 import { UNIT_PROBLEMS } from "../../../../src/supervisor/units/unit_status.ts";
 import {
@@ -17,7 +18,9 @@ import {
 const units = [{ name: "db.service", state: "failed" } as const];
 
 Deno.test("no problem that 0.4.0 can leave stops an upgrade, but a listed unit on a standby does", () => {
-  const kinds = UNIT_PROBLEMS.filter((kind) => kind !== "stalled" && kind !== "missing");
+  const kinds = UNIT_PROBLEMS.filter((kind) =>
+    !["stalled", "missing", "unstartable"].includes(kind)
+  );
   const unitProblems = kinds.map((kind) => ({ kind, unit: "x.service", detail: "is odd" }));
   const left = applyRules(cluster(withStandby({ status: { unitProblems } })));
   assert.equal(left.findings.length, kinds.length);
@@ -29,6 +32,18 @@ Deno.test("no problem that 0.4.0 can leave stops an upgrade, but a listed unit o
   assert.deepEqual(applyRules(cluster(stray)).obstacles.map(({ name }) => name), [
     "unit-on-standby",
   ]);
+});
+
+Deno.test("a standby that could not start a unit does not count as able to take over", () => {
+  for (const kind of ["missing", "unstartable"] as const) {
+    const unitProblems = [{ kind, unit: "x.service", detail: "is odd" }];
+    const snapshot = cluster(withStandby({ status: { unitProblems } }));
+    assert.equal(applyRules(snapshot).obstacles.length, 1);
+    assert.match(
+      diagnoseCandidate(snapshot, "b:8081").sentence,
+      /could not start.*x.service is odd/,
+    );
+  }
 });
 
 Deno.test("the remedy at the end of a long reason reaches the operator", () => {

@@ -779,6 +779,20 @@ export const SITUATIONS: readonly [
     /--ready.*: on b, x.service is odd$/,
   ],
   [
+    "ocf-cannot-start",
+    withStandby({
+      status: { unitProblems: [{ kind: "unstartable", unit: "ocf@x.service", detail: "is odd" }] },
+    }),
+    /: on b, ocf@x.service is odd$/,
+  ],
+  [
+    "ocf-runner-edited",
+    withStandby({
+      status: { unitProblems: [{ kind: "edited", unit: "ocf@x.service", detail: "is odd" }] },
+    }),
+    /: on b, ocf@x.service is odd$/,
+  ],
+  [
     "ocf-probe-failed",
     withStandby({
       status: { unitProblems: [{ kind: "unprobed", unit: "ocf@x.service", detail: "is odd" }] },

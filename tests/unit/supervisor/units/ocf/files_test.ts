@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { withoutSecret } from "../../../../src/hosts/deploy/manifest.ts";
-import { NamedFiles, pathsInConf } from "../../../../src/reload/drift/named_files.ts";
-import { ocfLines } from "../../../../src/supervisor/units/ocf_files.ts";
+import { withoutSecret } from "../../../../../src/hosts/deploy/manifest.ts";
+import { NamedFiles, pathsInConf } from "../../../../../src/reload/drift/named_files.ts";
+import { ocfLines } from "../../../../../src/supervisor/units/ocf/files.ts";
 
 Deno.test("ocfLines() finds passwords in names, values and URLs", () => {
   const secret = ["incoming_password=a", "test_passwd=a", "options=user=b,pass=a", "url=x://b:a@c"];
