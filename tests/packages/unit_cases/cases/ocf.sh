@@ -255,7 +255,7 @@ case_ocf_upgrade() {
   starts="$(count_starts)"
   run '~/new/masterd upgrade ~/new/masterd'
   group_moves_to 2 upgrade
-  has_own_runner 1 && has_own_runner 2
+  has_own_runner 1; has_own_runner 2
   run "${init}"
   said 'is up to date'
   copy_ocf_recipe

@@ -24,7 +24,7 @@ runs_resource() { on "$1" systemctl --quiet is-active "ocf@$2"; } # N NAME
 start_of() { on "$1" systemctl show --value -p InvocationID "ocf@$2"; } # N NAME
 
 case_ocf_refusals() {
-  local init='./masterd init host1 host2 --witness host3 --unit ocf@{gone,wrong,disk,lacking,odd}'
+  local init='./masterd init host1 host2 --witness host3 --unit=ocf@{gone,wrong,disk,lacking,odd}'
   uninstall
   on 2 install -D /dev/stdin /opt/masterd/masterd <"${MASTERD_BIN:-dist/masterd}"
   on 1 mv "${AGENTS}"/Delay{,.away}
@@ -45,18 +45,18 @@ case_ocf_refusals() {
   said 'ocf/odd lacks ip, which IPaddr2 requires'
   on_both test ! -e /usr/local/sbin/ocf-run
   on 2 rm -r /opt/masterd
-  ocf_cluster "$(dummy_files)" --unit 'ocf@{one,two}'
+  ocf_cluster "$(dummy_files)" '--unit=ocf@{one,two}'
 }
 
 case_ocf_broken_files() {
   local start
-  ocf_cluster "$(dummy_files)" --unit 'ocf@{one,two}'
+  ocf_cluster "$(dummy_files)" '--unit=ocf@{one,two}'
   start="$(start_of 1 one)"
   run 'echo "op monitor interval=30s" >>conf/ocf/two; mv conf/ocf/one{,.old}'
   not run ./masterd check-config
-  said 'ocf/one, because it does not exist' && said 'line 2 of \S+/ocf/two'
+  said 'ocf/one, because it does not exist'; said 'line 2 of \S+/ocf/two'
   not run ./masterd deploy-cluster
-  said 'Nothing was changed' && said ocf/one && said ocf/two
+  said 'Nothing was changed'; said ocf/one; said ocf/two
   wait_for 60 says '"ocf-cannot-start".*on host2, ocf@one.*on host2, ocf@two' ./masterd doctor --json
   not run ./masterd switchover
   said 'ocf@one.service has no usable file'
@@ -87,7 +87,7 @@ case_ocf_broken_files() {
 
 case_ocf_edited_runner() {
   local start
-  ocf_cluster "$(dummy_files)" --unit 'ocf@{one,two}'
+  ocf_cluster "$(dummy_files)" '--unit=ocf@{one,two}'
   start="$(start_of 1 one)"
   on 1 'echo "# mine" >>/usr/local/sbin/ocf-run; systemctl disable --quiet ocf-probe'
   wait_for 60 says '"ocf-runner-edited".*on host1.*/usr/local/sbin/ocf-run.*"drop-in-outdated"' ./masterd doctor --json

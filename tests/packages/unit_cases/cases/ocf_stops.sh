@@ -74,13 +74,13 @@ case_ocf_address_without_link() {
   is_healthy
   uninstall
   on_both ip link delete lan
-  ocf_cluster "$(dummy_files)" --unit 'ocf@{one,two}'
+  ocf_cluster "$(dummy_files)" '--unit=ocf@{one,two}'
 }
 
 # Setup refuses this, so the resource changes under a running cluster, like one that 0.7.0 has accepted.
 case_ocf_file_system() {
   on_both 'mkdir -p /srv/ocf; type modprobe || ln -s /bin/true /usr/sbin/modprobe' &>/dev/null
-  ocf_cluster "$(dummy_files)" --unit 'ocf@{one,two}'
+  ocf_cluster "$(dummy_files)" '--unit=ocf@{one,two}'
   run "$(resource_file one agent=ocf:heartbeat:Filesystem device=/dev/shared directory=/srv/ocf fstype=ext4 force_unmount=safe)
     ./masterd check-config; ./masterd deploy-cluster; ./masterd program restart"
   said 'WARN.*ocf@one.service mounts a block device'
