@@ -36,7 +36,7 @@ has_cases_of() { # NAME
 prepare_unit_cases() {
   local layers=(e2fsprogs)
   if has_cases_of databases; then layers+=(mariadb-server redis-server); fi
-  if has_cases_of ocf || has_cases_of ocf_files || has_cases_of ocf_stops; then layers+=(resource-agents); fi
+  if has_cases_of ocf || has_cases_of ocf_files || has_cases_of ocf_stops; then layers+=(resource-agents psmisc); fi
   if has_cases_of fencing || has_cases_of secure_upgrade || [[ -n "${FENCED:-}" ]]; then
     layers+=(fence-agents)
     tools/apt.sh ipmi_sim=openipmi
