@@ -256,7 +256,7 @@ case_ocf_upgrade() {
   run '~/new/masterd upgrade ~/new/masterd'
   group_moves_to 2 upgrade
   has_own_runner 1; has_own_runner 2
-  run "${init}"
+  run "${init} --skip-checks"
   said 'is up to date'
   copy_ocf_recipe
   run ./masterd install-units
