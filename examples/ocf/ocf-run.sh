@@ -1,5 +1,5 @@
 #!/bin/bash
-# masterd replaces this file unless you change it. Revision 1, checksum 2e2eaa20ed6f.
+# masterd replaces this file unless you change it. Revision 1, checksum 90f65712b400.
 # Runs unchanged OCF resource agents for ocf@.service, with the parameters in conf/ocf/NAME. See docs/ocf.md.
 #   ocf-run start|stop NAME    ocf-run monitor NAME...    ocf-run probe
 # masterd also calls `describe CONF_DIR NAME...` and `metadata AGENT...`, which change nothing.
@@ -16,7 +16,7 @@ readonly NOT_RUNNING=7
 readonly MEANINGS=([1]='failed' [2]='invalid parameters' [3]='not implemented' [4]='no permission' [5]='not installed'
   [6]='not configured' [7]='not running' [137]='killed, or out of time')
 export OCF_ROOT="${OCF_ROOT:-/usr/lib/ocf}"
-declare -A parameters lines
+declare -A parameters lines unquoted
 name='' agent='' limit_s='' boot_probe='' problem='' told_ms='' now_ms=0 stop_ends_ms=0
 # systemd sets this variable for stop actions. An operator's shell is in no unit.
 is_in_unit="${SERVICE_RESULT:-}"
@@ -31,12 +31,13 @@ has_gate() { [[ -e "${GATES}/ocf@${name}.service/environment" ]]; }
 read_clock() { read -r now_ms _ </proc/uptime && now_ms=$((10#${now_ms/./} * 10)); }
 
 load() { # FILE
-  local line number=0 key value LC_ALL=C
-  parameters=() lines=()
+  local line number=0 key value hint='' LC_ALL=C
+  parameters=() lines=() unquoted=()
   [[ -e "$1" ]] || fail "cannot read $1, because it does not exist" || return
   [[ -f "$1" && -r "$1" ]] || fail "cannot read $1" || return
   while IFS= read -r line || [[ -n "${line}" ]]; do
     ((++number > 1)) || line="${line#$'\xef\xbb\xbf'}"
+    [[ "${line}" != *$'\r'?* ]] || hint=', and lines that end with LF instead of CR'
     [[ ! "${line}" =~ ^[[:space:]]*(#|$) ]] || continue
     [[ "${line}" =~ ^[[:space:]]*([A-Za-z0-9_]+|action-timeout|boot-probe)[[:space:]]*=[[:space:]]*(.*[^[:space:]])?[[:space:]]*$ ]] ||
       fail "line ${number} of $1 must be UTF-8 text of the form name=value, with letters, digits or _ in the name" || return
@@ -45,13 +46,13 @@ load() { # FILE
     [[ "${key,,}" != @(action_timeout|boot_probe) ]] ||
       fail "line ${number} of $1 must have the name $(echo "${key}" | tr A-Z_ a-z-)" || return
     [[ -z "${parameters[${key}]+set}" ]] || fail "line ${number} of $1 repeats a name" || return
-    [[ "${value}" != @(\"*\"|\'*\') ]] || value="${value:1:-1}"
+    if [[ "${value}" == @(\"*\"|\'*\') ]]; then value="${value:1:-1}"; else unquoted[${key}]="${value}"; fi
     parameters[${key}]="${value}" lines[${key}]="${number}"
   done <"$1"
   agent="${parameters[agent]:-}" limit_s="${parameters[action-timeout]:-60}" boot_probe="${parameters[boot-probe]:-yes}"
   unset 'parameters[agent]' 'parameters[action-timeout]' 'parameters[boot-probe]'
   [[ "${agent}" =~ ^(ocf::?)?([A-Za-z0-9_.-]+)[:/]([A-Za-z0-9_.-]+)$ ]] ||
-    fail "$1 needs a line such as agent=ocf:heartbeat:Route" || return
+    fail "$1 needs a line such as agent=ocf:heartbeat:Route${hint}" || return
   agent="${BASH_REMATCH[2]}/${BASH_REMATCH[3]}" limit_s="${limit_s%%?( )s}"
   [[ "${limit_s}" =~ ^[1-9][0-9]{0,3}$ ]] || fail "action-timeout in $1 must be a number of seconds, such as 60" || return
   [[ "${boot_probe}" == @(yes|no) ]] || fail "boot-probe in $1 must be yes or no"
@@ -64,7 +65,7 @@ load_for_start() { # FILE
 
 # Prints a block of properties, so that masterd needs no parser of its own.
 describe() { # CONF_DIR
-  local file="$1/ocf/${name}" key
+  local file="$1/ocf/${name}" key value
   printf '\nName=%s\n' "${name}"
   if ! { require_name && load_for_start "${file}"; } 2>/dev/null; then
     [[ ! -d "$1/ocf" || -x "$1/ocf" && ( -r "${file}" || ! -e "${file}" ) ]] || echo IsDenied=yes
@@ -73,7 +74,13 @@ describe() { # CONF_DIR
   fi
   printf '%s\n' "Agent=${agent}" "Program=${OCF_ROOT}/resource.d/${agent}"
   ! is_installed "${agent}" || echo IsInstalled=yes
-  for key in "${!parameters[@]}"; do echo "Parameter=${lines[${key}]} ${key}${parameters[${key}]:+ set}"; done
+  for key in "${!parameters[@]}"; do
+    echo "Parameter=${lines[${key}]} ${key}${parameters[${key}]:+ set}"
+    # What may not be meant as a part of the value: a no-break space, a comment, or the next parameter.
+    value="${unquoted[${key}]:-}"
+    [[ "${value}" != @($'\xc2\xa0'*|*$'\xc2\xa0') ]] || echo "Extra=${lines[${key}]} -"
+    [[ ! "${value}" =~ [[:blank:]](#|[A-Za-z0-9_]+=) ]] || echo "Extra=${lines[${key}]} ${BASH_REMATCH[1]%=}"
+  done
   [[ "${agent}" == */Filesystem ]] || return 0
   for key in device directory fstype options; do printf '%s\n' "${key^}=${parameters[${key}]:-}"; done
 }

@@ -6,6 +6,7 @@ import { localHostTest } from "../../config/local_host.ts";
 import { loadMasters } from "../../config/syntax/conf_file.ts";
 import {
   describeMissingAgent,
+  findUnlistedMonitor,
   readAgents,
   readResources,
   reviewParameters,
@@ -24,7 +25,13 @@ export async function checkOcfResources(
 ): Promise<Partial<Findings>> {
   const { confDir, jobmanager: { command } } = loaded.configuration;
   const units = command?.units?.filter(isOcfUnit) ?? [];
-  if (units.length === 0) return {};
+  const message = command && findUnlistedMonitor(command);
+  const ofCheck = message
+    ? {
+      [onlyWarns ? "warnings" : "problems"]: [problemAt(loaded, KEYS.jobmanagerReady, { message })],
+    }
+    : {};
+  if (units.length === 0) return ofCheck;
   // The preflight reports an invalid list.
   const masters = await loadMasters(confDir).catch(() => []);
   const needsAgents = masters.some(({ host }) => localHostTest()(host));
@@ -35,17 +42,21 @@ export async function checkOcfResources(
   return await abandonAfter(async (signal) => {
     const resources = await readResources(units, { confDir, run: outputOf, signal });
     const agents = await readAgents(resources, { run: outputOf, signal });
-    return joinFindings(resources.flatMap((resource) => {
-      const { unit, problem, isDenied, agent, refusal } = resource;
-      const errors = at(
-        problem,
-        needsAgents && agent?.isInstalled === false && `${unit} ${describeMissingAgent(resource)}`,
-      );
-      return [
-        onlyWarns || isDenied ? { warnings: errors } : { problems: errors },
-        // An existing cluster may run it. Setup refuses a new one.
-        { warnings: at(refusal && `${unit} ${refusal}`, ...reviewParameters(resource, agents)) },
-      ];
-    }));
+    return joinFindings([
+      ofCheck,
+      ...resources.flatMap((resource) => {
+        const { unit, problem, isDenied, agent, refusal } = resource;
+        const errors = at(
+          problem,
+          needsAgents && agent?.isInstalled === false &&
+            `${unit} ${describeMissingAgent(resource)}`,
+        );
+        return [
+          onlyWarns || isDenied ? { warnings: errors } : { problems: errors },
+          // An existing cluster may run it. Setup refuses a new one.
+          { warnings: at(refusal && `${unit} ${refusal}`, ...reviewParameters(resource, agents)) },
+        ];
+      }),
+    ]);
   }, { act: "Checking the OCF resources", timeoutMs: OCF_CHECK_MS, signal });
 }

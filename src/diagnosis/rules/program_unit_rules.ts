@@ -101,7 +101,7 @@ export const UNIT_PROBLEM_RULES: readonly Rule[] = [
         !status.unitProblems?.some(({ kind }) => kind === "unstartable") ||
         configuration?.unapplied.some(({ name }) => name === KEYS.jobmanagerUnits.name)
       ),
-    sentence: (facts) => `A master could not start an OCF resource: ${facts}`,
+    sentence: (facts) => `A master would fail to start an OCF resource: ${facts}`,
     advice: () =>
       "Correct the file and run `masterd deploy-cluster`, or install what that host lacks. A resource that runs is not affected",
   }),

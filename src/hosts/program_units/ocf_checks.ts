@@ -3,10 +3,14 @@
 import type { UnitFacts } from "../../supervisor/units/checks/facts.ts";
 import {
   describeMissingAgent,
+  findUnlistedMonitor,
+  monitoredNames,
+  type Monitoring,
   readAgents,
   readResources,
   reviewParameters,
 } from "../../supervisor/units/ocf/resources.ts";
+import { ocfNamesOf } from "../../supervisor/units/ocf/files.ts";
 import { isOcfUnit } from "../../supervisor/units/unit_name.ts";
 import { OperationError } from "../errors.ts";
 import { type Host, localHost } from "../host.ts";
@@ -18,48 +22,54 @@ import { onHost } from "./host_queries.ts";
  * must not block the start or the repair of the others.
  */
 export async function checkResources(
-  units: readonly string[],
+  command: Monitoring,
   { byHost, spreadsFiles, ...operation }: Operation & {
     spreadsFiles?: boolean;
     byHost: readonly { host: Host; facts?: UnitFacts }[];
   },
 ): Promise<{ host: Host; text: string; isTolerated: boolean }[]> {
-  if (!units.some(isOcfUnit)) return [];
   const { installation: { confDir }, signal } = operation;
-  const resources = await onHost(
-    localHost(),
-    operation,
-    (run) => readResources(units, { confDir, run, signal }),
-  ) ?? [];
-  const broken = resources.flatMap(({ problem, isDenied }) => problem && !isDenied ? problem : []);
+  const { units = [] } = command;
+  const unlisted = findUnlistedMonitor(command);
+  if (!units.some(isOcfUnit) && unlisted === undefined) return [];
+  const resources =
+    await onHost(localHost(), operation, (run) => readResources(units, { confDir, run, signal })) ??
+      [];
+  const hosts = await Promise.all(byHost.map(async ({ host, facts }) => ({
+    host,
+    facts,
+    agents: facts && await onHost(host, operation, (run) => readAgents(resources, { run, signal })),
+  })));
+  const asked = hosts.flatMap(({ agents }) => agents ?? []);
+  const broken = resources.flatMap((resource) => {
+    const { unit, problem, isDenied, agent } = resource;
+    const isNowhere = agent && asked.length > 0 && !asked.some((agents) => agents.has(agent.name));
+    return isNowhere ? `${unit} ${describeMissingAgent(resource)}` : !isDenied && problem || [];
+  }).concat(unlisted ?? []);
   if (spreadsFiles && broken.length > 0) {
     const heading =
       "Nothing was changed, because no master could start the OCF resources with these files " +
       "(--force deploys them nevertheless):";
     throw new OperationError([heading, ...broken].join("\n  "));
   }
-  const found = await Promise.all(byHost.map(async ({ host, facts }) => {
-    const agents = facts &&
-      await onHost(host, operation, (run) => readAgents(resources, { run, signal }));
-    return resources.flatMap((resource) => {
+  const monitored = monitoredNames(command);
+  return hosts.flatMap(({ host, facts, agents }) =>
+    resources.flatMap((resource) => {
       const { unit, problem, isDenied, agent, refusal } = resource;
-      const isTolerated = isDenied || !facts || Boolean(facts.units.get(unit)?.IsOwn);
-      const details = [
+      const isNew = facts !== undefined && !facts.units.get(unit)?.IsOwn;
+      const errors = [
         problem && `has no usable file: ${problem}`,
         agent && agents?.has(agent.name) === false && describeMissingAgent(resource),
         refusal,
-      ];
+      ].flatMap((detail) => detail ? `${unit} ${detail}` : []);
+      const warnings = reviewParameters(resource, agents ?? new Map());
+      if (isNew && monitored?.includes(ocfNamesOf([unit])[0]!) === false) {
+        warnings.push(`${unit} has no monitor until you add its name to masterd.jobmanager.ready`);
+      }
       return [
-        ...details.flatMap((detail) =>
-          detail ? { host, text: `${unit} ${detail}`, isTolerated } : []
-        ),
-        ...reviewParameters(resource, agents ?? new Map()).map((text) => ({
-          host,
-          text,
-          isTolerated: true,
-        })),
+        ...errors.map((text) => ({ host, text, isTolerated: isDenied || !isNew })),
+        ...warnings.map((text) => ({ host, text, isTolerated: true })),
       ];
-    });
-  }));
-  return found.flat();
+    }).concat(unlisted ? { host, text: unlisted, isTolerated: false } : [])
+  );
 }

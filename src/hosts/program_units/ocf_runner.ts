@@ -3,9 +3,10 @@
 import { existsSync } from "node:fs";
 import { quoted } from "../../base/text/shell_word.ts";
 import { DROP_IN, UNIT_DIRECTORY } from "../../supervisor/units/drop_in.ts";
-import { OCF_MARKS } from "../../supervisor/units/ocf/files.ts";
+import { OCF_MARKS, OCF_RUNNER } from "../../supervisor/units/ocf/files.ts";
 import {
   judgeCopy,
+  lacksExecuteBit,
   PROBE_LINK,
   PROBE_UNIT,
   readCopies,
@@ -49,6 +50,10 @@ export async function installOcfRunner(
       written.push(path);
     }
     if (await read(path + NEW) === text) await systemd.run(["rm", "-f", path + NEW]);
+  }
+  if (await lacksExecuteBit()) {
+    await systemd.run(["chmod", "755", OCF_RUNNER]);
+    written.push(OCF_RUNNER);
   }
   const wasEnabled = existsSync(PROBE_LINK);
   if (written.length > 0) {

@@ -1,3 +1,6 @@
+import { isOcfUnit } from "../../supervisor/units/unit_name.ts";
+import { findStartProblem } from "../../supervisor/units/unit_status.ts";
+import { isCommandReady } from "../policy/defects.ts";
 import { delay } from "../../base/async/delay.ts";
 import { runTogether } from "../../base/async/run_together.ts";
 import { describeError } from "../../base/log/logger.ts";
@@ -62,6 +65,17 @@ const restart: Action = async (command, { signal }) => {
       outcome: "refused",
       message:
         `${holder} has the disk, too, so the units would not start again; see \`masterd doctor\``,
+    };
+  }
+  // A deployment may just have changed that.
+  if (command.settings.units?.some(isOcfUnit)) {
+    await command.program.findObstacle!(signal).catch(() => {});
+  }
+  const problem = isCommandReady(command.state.value) && findStartProblem(command.program.report);
+  if (problem) {
+    return {
+      outcome: "refused",
+      message: `could not start the units again: ${problem.unit} ${problem.detail}`,
     };
   }
   signal.throwIfAborted();

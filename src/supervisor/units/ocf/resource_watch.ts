@@ -4,7 +4,8 @@ import type { Run } from "../systemctl.ts";
 import { isOcfUnit } from "../unit_name.ts";
 import type { UnitProblem } from "../unit_status.ts";
 import { describeMissingAgent, readResources, type Resource } from "./resources.ts";
-import { PROBE_LINK, PROBE_UNIT, readCopies, RUNNER_FILES } from "./runner.ts";
+import { OCF_RUNNER } from "./files.ts";
+import { lacksExecuteBit, PROBE_LINK, PROBE_UNIT, readCopies, RUNNER_FILES } from "./runner.ts";
 
 export class ResourceWatch {
   problems: readonly UnitProblem[] = [];
@@ -70,6 +71,13 @@ async function runnerProblems(unit: string): Promise<UnitProblem[]> {
       ? []
       : [{ kind: "unstartable", unit, detail: `lacks ${path}; run masterd install-units` }];
   });
+  if (await lacksExecuteBit()) {
+    problems.push({
+      kind: "unstartable",
+      unit,
+      detail: `cannot run ${OCF_RUNNER}; run masterd install-units`,
+    });
+  }
   if (await Deno.stat(PROBE_LINK).catch(() => undefined)) return problems;
   return [...problems, {
     kind: "outdated",

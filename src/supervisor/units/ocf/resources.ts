@@ -1,11 +1,11 @@
 /** Finds out whether the listed OCF resources could start, and whether they can fail over safely. */
-import { join, resolve } from "node:path";
+import { basename, join, resolve } from "node:path";
 import { listed } from "../../../base/text/phrases.ts";
 import { type AgentParameter, parseParameters, similarName } from "../../agent_parameters.ts";
 import { blockSourceOf } from "../disk_identity.ts";
 import type { Run, UnitProperties } from "../systemctl.ts";
 import { fstabField, mountUnitOf } from "../unit_name.ts";
-import { OCF_DIRECTORY, ocfLines, ocfNamesOf } from "./files.ts";
+import { OCF_DIRECTORY, OCF_RUNNER, ocfLines, ocfNamesOf } from "./files.ts";
 import { askRunner } from "./runner.ts";
 
 export interface Resource {
@@ -18,12 +18,19 @@ export interface Resource {
   /** `PROVIDER/TYPE`, and its program on the host that was asked. Absent with a problem. */
   agent?: { name: string; program: string; isInstalled: boolean };
   parameters: readonly { line: number; name: string; isEmpty: boolean }[];
+  /** What a value without quotes also has: `#`, a no-break space as `-`, or a name before `=`. */
+  extras: readonly { line: number; text: string }[];
   /** Why it cannot fail over safely. Continues a sentence that begins with the unit, and says what to do. */
   refusal?: string;
 }
 
 /** The parameters of each agent that a host has. */
 export type Agents = ReadonlyMap<string, ReadonlyMap<string, AgentParameter>>;
+
+export interface Monitoring {
+  units?: readonly string[];
+  ready?: { kind: string; argv?: readonly string[] };
+}
 
 type Call = { run: Run; signal: AbortSignal };
 
@@ -37,7 +44,7 @@ export async function readResources(
   const names = ocfNamesOf(units);
   if (names.length === 0) return [];
   return (await askRunner(["describe", confDir, ...names], call)).map((block) => {
-    const { Name, Problem, IsDenied, Agent, Program = "", IsInstalled, Parameter } = block;
+    const { Name, Problem, IsDenied, Agent, Program = "", IsInstalled, Parameter, Extra } = block;
     return {
       unit: `ocf@${Name}.service`,
       path: join(confDir, OCF_DIRECTORY, Name!),
@@ -49,6 +56,8 @@ export async function readResources(
       parameters: (Parameter?.split("\n") ?? []).map((text) => text.split(" "))
         .map(([line, name, value]) => ({ line: Number(line), name: name!, isEmpty: !value }))
         .sort((one, other) => one.line - other.line),
+      extras: (Extra?.split("\n") ?? []).map((one) => one.split(" "))
+        .map(([line, text]) => ({ line: Number(line), text: text! })),
       refusal: ofFileSystem(block),
     };
   });
@@ -64,6 +73,24 @@ export async function readAgents(resources: readonly Resource[], call: Call): Pr
   );
 }
 
+/** The resources that the health check names, if that is the runner. */
+export function monitoredNames({ ready }: Monitoring): readonly string[] | undefined {
+  const [program = "", action, ...names] = ready?.kind === "command" ? ready.argv! : [];
+  return basename(program) === basename(OCF_RUNNER) && action === "monitor" ? names : undefined;
+}
+
+/** Why the health check can never pass, as after a resource has left the list. */
+export function findUnlistedMonitor(command: Monitoring): string | undefined {
+  const unlisted = monitoredNames(command)?.filter((name) =>
+    !ocfNamesOf(command.units).includes(name)
+  );
+  if (!unlisted?.length) return undefined;
+  return `masterd.jobmanager.ready monitors ${
+    listed(unlisted)
+  }, which masterd.jobmanager.units does not list, ` +
+    "so no leader would become ready; remove that there, too";
+}
+
 /** Continues a sentence that begins with the unit. */
 export function describeMissingAgent({ path, agent }: Resource): string {
   const remedy = agent!.name.startsWith("heartbeat/") ? "the package resource-agents" : "it";
@@ -72,16 +99,28 @@ export function describeMissingAgent({ path, agent }: Resource): string {
   }, which is not installed; install ${remedy}, or correct ${path}`;
 }
 
-/** The warnings about the names in a file. An agent without metadata gives none. */
-export function reviewParameters({ path, agent, parameters }: Resource, agents: Agents): string[] {
+/** The warnings about the lines of a file. Those about names need the metadata of the agent. */
+export function reviewParameters(resource: Resource, agents: Agents): string[] {
+  const { path, agent, parameters, extras } = resource;
   const known = agent && agents.get(agent.name);
-  if (!known?.size) return [];
+  const ofValues = extras.flatMap(({ line, text }) => {
+    const fact = text === "-"
+      ? "a no-break space"
+      : text === "#"
+      ? "a comment"
+      : known?.has(text) && `the parameter ${text}`;
+    return fact
+      ? `line ${line} of ${path} has ${fact}, which becomes a part of the value; remove it there, or put the value into quotes`
+      : [];
+  });
+  if (!known?.size) return ofValues;
   const type = agent!.name.split("/")[1]!;
   const unknown = parameters.filter(({ name }) => !known.has(name) && !COMMON_NAMES.test(name));
   const missing = [...known].filter(([name, { isRequired, fallback }]) =>
     isRequired && !fallback && !parameters.some((one) => one.name === name && !one.isEmpty)
   ).map(([name]) => name);
   return [
+    ...ofValues,
     ...unknown.map(({ line, name }) => {
       const similar = similarName(name, [...known.keys()]);
       const advice = similar
@@ -112,5 +151,6 @@ function ofFileSystem(
     .map((one) => ocfLines(one).secret.length > 0 ? one.replace(/=.*/, "=...") : one);
   const line = [What, path, Fstype || "auto", [...options, "noauto"].join(), "0", "0"];
   return "mounts a block device, which two hosts could then have at once; " +
-    `add '${line.map(fstabField).join(" ")}' to /etc/fstab, and list ${mountUnitOf(path)} instead`;
+    `add '${line.map(fstabField).join(" ")}' to /etc/fstab, and list ${mountUnitOf(path)} instead` +
+    " (docs/upgrade.md#from-070 has the steps for a running cluster)";
 }

@@ -61,6 +61,12 @@ export async function readCopies(
   return copies;
 }
 
+/** False for a missing one. */
+export async function lacksExecuteBit(): Promise<boolean> {
+  const info = await Deno.stat(OCF_RUNNER).catch(ignoreMissing);
+  return info !== undefined && (info.mode! & 0o111) === 0;
+}
+
 /** Runs the script of this version, because a host may have none yet. */
 export async function askRunner(
   args: readonly string[],

@@ -12,7 +12,7 @@ ocf_page_commands() {
   code_block docs/ocf.md 2
   cat <<'END'
 printf '%s\n' agent=ocf:heartbeat:anything binfile=/bin/sleep cmdline_options=infinity user=ann pidfile=/run/worker/pid \
-  'monitor_hook=test ! -e /test/slow || sleep 600; test ! -e /test/broken # password' >conf/ocf/worker
+  'monitor_hook="test ! -e /test/slow || sleep 600; test ! -e /test/broken # password"' >conf/ocf/worker
 chmod 600 conf/ocf/worker
 END
   code_block docs/ocf.md 3 | sed "s/--unit ocf@web/--unit ocf@worker &/; ${FENCED:+s/--secure/& --fence fence_ipmilan/}" |

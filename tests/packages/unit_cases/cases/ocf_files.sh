@@ -62,6 +62,10 @@ case_ocf_broken_files() {
   said 'ocf@one.service has no usable file'
   run ./masterd deploy-cluster --force
   wait_for 60 says 'on host1 and host2, ocf@one' ./masterd doctor
+  not run ./masterd program restart
+  said 'could not start the units again'
+  not run "$(dummy_files); sed -i s/Dummy/dummy/ conf/ocf/one; ./masterd deploy-cluster"
+  said 'ocf@one.service needs the agent'
   run "$(dummy_files); ./masterd deploy-cluster"
   is_healthy
 
@@ -78,7 +82,10 @@ case_ocf_broken_files() {
   is_healthy
 
   # The file of a resource may go together with its place in the list.
-  run "sed -i 's/ ocf@two//; s/ one two/ one/' conf/flink-conf.yaml; rm conf/ocf/two; ./masterd deploy-cluster"
+  not run "sed -i 's/ ocf@two//' conf/flink-conf.yaml; rm conf/ocf/two; ./masterd deploy-cluster"
+  said 'ready monitors two, which'
+  not run ./masterd check-config
+  run "sed -i 's/ one two/ one/' conf/flink-conf.yaml; ./masterd deploy-cluster"
   wait_for 60 says ocf-cannot-start ./masterd doctor --json
   run ./masterd rolling-restart
   on_both test -x /usr/local/sbin/ocf-run
@@ -91,6 +98,8 @@ case_ocf_edited_runner() {
   start="$(start_of 1 one)"
   on 1 'echo "# mine" >>/usr/local/sbin/ocf-run; systemctl disable --quiet ocf-probe'
   wait_for 60 says '"ocf-runner-edited".*on host1.*/usr/local/sbin/ocf-run.*"drop-in-outdated"' ./masterd doctor --json
+  on 2 chmod 644 /usr/local/sbin/ocf-run
+  wait_for 60 says 'on host2, ocf@one.service cannot run' ./masterd doctor
   run ./masterd install-units
   said 'Kept your edited /usr/local/sbin/ocf-run'
   on 1 'grep -q "# mine" /usr/local/sbin/ocf-run && mv /usr/local/sbin/ocf-run{.new,} && systemctl daemon-reload'

@@ -63,6 +63,7 @@ Deno.test("readResources() names a missing file, a wrong line and a missing agen
   assert.deepEqual([valid.problem, valid.agent?.isInstalled], [undefined, true]);
   assert.doesNotMatch(JSON.stringify([wrong, valid]), /sesame/);
   assert.equal((await host.read("agent=test/Other")).agent?.isInstalled, false);
+  assert.match((await host.read("# x\ragent=test/Script\r")).problem!, /instead of CR$/);
   const [odd] = await readResources(["ocf@a:b.service"], { ...host });
   assert.match(odd!.problem!, /a name consists of/);
 });
@@ -79,6 +80,10 @@ Deno.test("reviewParameters() warns of unknown names, and of required ones witho
     /^line 4 .*mean netmask\?\n.* lacks address, which/,
   );
   assert.doesNotMatch(await review("address=a", "sesame=open"), /sesame/);
+  assert.match(await review("address=a # mine"), /^line 2 .* has a comment/);
+  assert.match(await review("address=a netmask=24"), /^line 2 .* has the parameter netmask/);
+  assert.match(await review("address=a\u00a0"), /^line 2 .* has a no-break space/);
+  assert.equal(await review("address='a # b'", "netmask=a sesame=open"), "");
   Deno.writeTextFileSync(host.agent, "#!/bin/sh\nexit 3\n");
   assert.equal(await review("netmsk=24"), "");
 });
@@ -103,7 +108,7 @@ Deno.test("readResources() refuses the agent Filesystem only for what one host m
     ]
   ) {
     const remedy = `add '${fields} 0 0' to /etc/fstab, and list srv-my\\x20data.mount instead`;
-    assert.equal((await refusalOf(lines!))?.split("; ")[1], remedy);
+    assert.equal((await refusalOf(lines!))?.split(/; | \(/)[1], remedy);
   }
   for (
     const lines of [
