@@ -812,6 +812,15 @@ components:
             The file systems of listed mounts that the kernel of this host has. One that has held
             back stop actions stays in the list until those were tried
           items: { $ref: "#/components/schemas/HeldDisk" }
+        unlistedDisks:
+          type: array
+          description: The file systems that the listed units pull in without being listed, if this host knows their UUID
+          items:
+            type: object
+            required: [unit, uuid]
+            properties:
+              unit: { type: string }
+              uuid: { type: string }
         awaitedDisks:
           type: array
           description: This elected master starts nothing while other masters have these disks
@@ -964,6 +973,10 @@ components:
         endangeredRoutes:
           type: array
           description: The destinations to which this leader would lose its own route with the virtual addresses; absent if there are none
+          items: { type: string }
+        lostRoutes:
+          type: array
+          description: The routes from a virtual address that this leader has lost, as `ip route` takes them; absent if there are none
           items: { type: string }
         virtualIpConflicts:
           type: array

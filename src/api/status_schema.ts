@@ -182,6 +182,7 @@ export const Status = v.object({
   ),
   unitProblems: orAbsent(validItems(UnitProblem, MAX_DETAILS)),
   heldDisks: orAbsent(validItems(HeldDisk, MAX_DETAILS)),
+  unlistedDisks: orAbsent(validItems(v.object({ unit: Printable, uuid: Printable }), MAX_DETAILS)),
   awaitedDisks: orAbsent(
     validItems(v.object({ ...HeldDisk.entries, master: Printable }), MAX_DETAILS),
   ),
@@ -215,6 +216,7 @@ export const Status = v.object({
   ),
   /** The destinations to which this leader would lose its own route with the virtual addresses; absent if there are none. */
   endangeredRoutes: orAbsent(readonlyItems(Printable, MAX_ADDRESSES)),
+  lostRoutes: orAbsent(readonlyItems(Printable, MAX_ADDRESSES)),
   /** Why this standby is not ready, apart from its connection. If it is only impaired, it still takes over. */
   cannotLead: orAbsent(Problem),
   /** What to do about `cannotLead`; absent if this master does not know. */

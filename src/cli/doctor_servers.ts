@@ -1,12 +1,15 @@
 /**
- * What doctor finds out about the next start of ZooKeeper servers. It tests those of its own host. Masters test those
- * of theirs, so it logs in only to the other hosts: witnesses, and all hosts of a Flink.
+ * What doctor finds out on the hosts: their names and ports, and the next start of their ZooKeeper servers. Masters test
+ * that start themselves, unless the server has a user of its own.
  * @module
  */
 import { localHostTest } from "../config/local_host.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import { staleNotes } from "../diagnosis/collect/doctor_collector.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
+import { listed } from "../base/text/phrases.ts";
+import { HOST_LIMIT_MS } from "../hosts/closed_ports.ts";
+import { repeatHostChecks } from "../hosts/repeated_checks.ts";
 import { configuredServers, type ServerDaemon } from "../hosts/host.ts";
 import type { masterdCommand } from "../hosts/installation.ts";
 import { askHost } from "../hosts/servers/host_steps.ts";
@@ -18,24 +21,39 @@ import { checkLocalServers, type LocalCall } from "./local_servers.ts";
 
 type ServerFacts = Pick<
   ClusterSnapshot,
-  "serverProblems" | "remoteServerProblems" | "localServerNotes"
+  "serverProblems" | "remoteServerProblems" | "localServerNotes" | "closedPorts" | "nameProblems"
 >;
 type Call = LocalCall & { commandOf?: typeof masterdCommand };
 
-const HOST_LIMIT_MS = 20_000;
-
 export async function checkServers(cluster: ClusterSnapshot, call: Call): Promise<ServerFacts> {
+  const { context, configuration, signal } = call;
   const remote = await untestedServers(cluster, call);
-  const [{ serverProblems, localServerNotes = [] }, ...answers] = await Promise.all([
+  const operation = operationFor(context, { configuration, signal });
+  const [{ serverProblems, localServerNotes = [] }, repeated, ...answers] = await Promise.all([
     checkLocalServers(call),
+    repeatHostChecks(cluster, { ...operation, configuration, hasOwnMasters: !context.flink }),
     ...remote.map((server) => inspectRemoteServer(server, call)),
   ]);
+  const { closedPorts, nameProblems, unchecked } = repeated;
+  const [reason] = unchecked.values();
   return {
     serverProblems,
-    remoteServerProblems: answers.flatMap(({ problem }) => problem ?? []),
+    closedPorts,
+    nameProblems,
+    remoteServerProblems: [
+      ...answers.flatMap(({ problem }) => problem ?? []),
+      ...repeated.serverProblems,
+    ],
     localServerNotes: [
       ...localServerNotes,
-      ...answers.flatMap(({ note }) => note ?? []),
+      ...answers.flatMap(({ note }, index) =>
+        unchecked.has(remote[index]!.host.name) ? [] : note ?? []
+      ),
+      ...reason === undefined ? [] : [
+        `to test the names, ports and ZooKeeper servers there, run masterd doctor on ${
+          listed([...unchecked.keys()].sort())
+        } (${reason.replace(/\.$/, "")})`,
+      ],
       ...staleNotes(cluster),
     ],
   };
@@ -53,7 +71,11 @@ async function untestedServers(
   if (zooCfg?.servers.length !== servers.length) return [];
   const isLocal = localHostTest();
   const isUntested = (name: string) =>
-    !isLocal(name) && !masters.some(({ host }) => normalHost(host) === normalHost(name));
+    !isLocal(name) &&
+    !masters.some(({ host, configuration }) =>
+      normalHost(host) === normalHost(name) &&
+      (!zooCfg.isSecure || configuration?.serverProblems?.length)
+    );
   const ids = usedServerIds(zooCfg, { zookeeper, isLocal: isUntested });
   if (ids.length === 0) return [];
   const daemons = await configuredServers(directories).catch(() => []);

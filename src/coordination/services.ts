@@ -84,6 +84,7 @@ export interface OpenOptions {
   controlsProgram?: boolean;
   /** For its registration, where it tells a host from a copy. */
   bootId?: string;
+  startId?: string;
   /** Shortens the attempts to connect, for a lease other than that of a leadership. */
   urgentTimeoutMs?: ClientOptions["urgentTimeoutMs"];
   /** Replaces the configured TCP or TLS connections to ZooKeeper. */

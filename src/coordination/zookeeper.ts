@@ -74,7 +74,13 @@ class ZooKeeperServices implements HighAvailabilityServices {
   readonly #prefetching: Promise<void>;
   readonly #watching: Promise<void>;
   readonly #options: Omit<OpenOptions, "signal">;
-  readonly #process: { pid: number; startedAt: string; controlsProgram?: boolean; bootId?: string };
+  readonly #process: {
+    pid: number;
+    startedAt: string;
+    controlsProgram?: boolean;
+    bootId?: string;
+    startId?: string;
+  };
   #heartbeat: { zk: ZooKeeper; heartbeat: Heartbeat } | undefined;
   #pauses = backoff(REFUSED_PAUSE);
 
@@ -106,8 +112,14 @@ class ZooKeeperServices implements HighAvailabilityServices {
       });
     }
     // deno-lint-ignore masterd/wall-clock -- only shown to operators
-    const { startedAt = new Date(), controlsProgram, bootId } = options;
-    this.#process = { pid: Deno.pid, startedAt: startedAt.toISOString(), controlsProgram, bootId };
+    const { startedAt = new Date(), controlsProgram, bootId, startId } = options;
+    this.#process = {
+      pid: Deno.pid,
+      startedAt: startedAt.toISOString(),
+      controlsProgram,
+      bootId,
+      startId,
+    };
     this.#session = new LatestValue(this.#open());
     this.#renewal = this.#renewSessions(this.#closing.signal);
     this.#prefetching = this.#prefetchTickets(this.#closing.signal);

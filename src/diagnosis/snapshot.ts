@@ -42,11 +42,23 @@ export interface ClusterSnapshot {
   host?: HostCheck;
   /** Why a ZooKeeper server of this host would not start again; only doctor knows that. */
   serverProblems?: readonly string[];
-  /** The same for hosts without a master, with the name of the host. */
+  /** The same for other hosts, with the name of the host. */
   remoteServerProblems?: readonly string[];
   localServerNotes?: readonly string[];
   /** Only doctor looks for it. */
   tickConflict?: TickConflict;
+  /** Likewise, by asking each host. */
+  closedPorts?: readonly ClosedPort[];
+  /** The names that a host resolves wrongly, or not at all. */
+  nameProblems?: readonly { host: string; fact: string; advice: string }[];
+}
+
+/** `use`: who connects to it. With `zookeeper`, that is a master. */
+export interface ClosedPort {
+  from: string;
+  to: string;
+  port: number;
+  use: "servers" | "zookeeper" | "masters" | "workers" | "clients";
 }
 
 /** Servers with longer ticks than these masters assume. */

@@ -28,17 +28,21 @@ export const WrongDevice = v.object({
 export type PowerOff = v.InferOutput<typeof PowerOff>;
 export const PowerOff = v.object({
   bootId: v.string(),
+  /** That of the claim. Masters before 0.8.0 drop this field and `agent` when they write the list. */
+  startId: orAbsent(v.string()),
   participant: v.string(),
   memberId: v.string(),
   device: v.string(),
-  /** A digest of the options that select the machine. */
+  /** A digest of the agent. */
+  agent: orAbsent(v.string()),
+  /** A digest of the agent, since 0.8.0, and of the options that select the machine. */
   machine: v.string(),
   /** The order follows all claims that were created up to this transaction. */
   zxid: Digits,
   wasOn: Flag,
   /** The latch node of the leader whose agent is at work. */
   orderedBy: orAbsent(v.string()),
-  /** `refuted`: the host has returned with this boot ID. */
+  /** `refuted`: the host has returned without a restart. */
   result: orAbsent(v.picklist(["off", "refuted"])),
   /** A master has switched the host on again, or has given that up. */
   isRestored: orAbsent(v.boolean()),

@@ -23,7 +23,13 @@ export interface Registration {
   participant: string;
   version: string;
   /** The process of the master. */
-  process?: { pid: number; startedAt: string; controlsProgram?: boolean; bootId?: string };
+  process?: {
+    pid: number;
+    startedAt: string;
+    controlsProgram?: boolean;
+    bootId?: string;
+    startId?: string;
+  };
   /** Identifies the process in failsafe mode; absent in versions without that mode. */
   memberId?: string;
   /** No lease lasts longer than this after the write; absent in versions that must not be evicted. */

@@ -14,6 +14,7 @@ import { SHARE_PRINCIPAL } from "./review.ts";
 import type { FlinkSnapshot } from "./snapshot.ts";
 import type { SupervisorReport } from "./supervisor_report.ts";
 import { counted, duration, listed } from "../base/text/phrases.ts";
+import { HOST_NAME, PORT_CLOSED } from "../diagnosis/rules/network_rules.ts";
 import { ZOOKEEPER_WOULD_NOT_START } from "../diagnosis/rules/restart_rules.ts";
 
 type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
@@ -156,6 +157,8 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   APPLICATION_WITHOUT_JOB,
   ...CHANGE_RULES,
   ZOOKEEPER_WOULD_NOT_START,
+  HOST_NAME,
+  PORT_CLOSED,
   rule({
     name: "slow-failover",
     severity: "warning",

@@ -17,6 +17,7 @@ import { switchoverText } from "../switchover/switchover_text.ts";
 import { MAX_SWITCHOVER_MS } from "../election/switchover/documents.ts";
 import { describeError } from "../base/log/logger.ts";
 import { StateError } from "../state/errors.ts";
+import { findRestartRisk } from "./closed_ports.ts";
 import type { Operation } from "./installation.ts";
 import { poll } from "../base/async/delay.ts";
 import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
@@ -40,6 +41,8 @@ export interface ClusterMonitor {
   /** Keeps notifications from warning about restarts until the result is disposed of. */
   markOperation(options: { restartsServers: boolean }): Promise<AsyncDisposable | undefined>;
   ensemble(): Promise<EnsembleState>;
+  /** Why closed ports could cost the quorum while one of these servers restarts. */
+  closedPortRisk?(servers: readonly { id: number }[]): Promise<string | undefined>;
   /**
    * Opens a clock that stands still while a program unit starts or stops, so that this time does not count against a
    * timeout. Open one for each wait, and dispose of it afterwards. Returns undefined if the program has no units.
@@ -76,7 +79,7 @@ const REQUEST_TIMEOUT_MS = 3000;
 
 export async function monitorCluster(
   configuration: Configuration,
-  { installation, output, signal }: Operation,
+  { installation, ssh, output, signal }: Operation,
 ): Promise<ClusterMonitor & AsyncDisposable & { leadership(): Promise<ClusterLeadership> }> {
   const closed = new AbortController();
   const collector = await ClusterCollector.open(configuration, { signal });
@@ -146,6 +149,8 @@ export async function monitorCluster(
     markOperation: ({ restartsServers }) =>
       (restartsServers ? openServerOperation : openOperation)(configuration, { signal }),
     ensemble: () => readEnsemble(configuration, { installation, signal }),
+    closedPortRisk: (servers) =>
+      findRestartRisk(configuration, servers, { installation, ssh, signal }),
     async switchOver(wantedMs, { isForced, skipsValidation }) {
       const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);
       try {

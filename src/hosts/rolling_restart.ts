@@ -192,6 +192,11 @@ export class RollingRestart {
       "Not all ZooKeeper servers are serving. Fix this first (masterd start-zookeeper-quorum), " +
         `or use --force, which risks an outage, ${FORCE_RISKS}.`,
     );
+    const risk = await this.#options.cluster.closedPortRisk?.(servers);
+    this.#rejectProblems(
+      risk ? [risk] : [],
+      `No daemon was restarted. Open that in the firewall, or use --force, which risks an outage, ${FORCE_RISKS}.`,
+    );
   }
 
   /** A forced restart skips unreachable hosts, but stops no daemons on a host that could not start them again. */

@@ -22,6 +22,10 @@ export function diskPeers(others: DiskPeers["others"], options: PeerOptions): Di
   return {
     others,
     ask: async (name, how) => (await askPeer(name, { ...options, ...how }))?.heldDisks ?? [],
+    async askUnlisted(name, signal) {
+      const status = await askPeer(name, { ...options, isExpected: false, signal });
+      return status && (status.unlistedDisks ?? []);
+    },
   };
 }
 

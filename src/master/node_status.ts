@@ -52,6 +52,7 @@ export interface NodeFacts extends LeaderAddress {
   missingVirtualIps?: readonly string[];
   virtualIpConflicts?: NodeStatus["virtualIpConflicts"];
   endangeredRoutes?: NodeStatus["endangeredRoutes"];
+  lostRoutes?: NodeStatus["lostRoutes"];
   lastService?: NodeStatus["lastService"];
   hidesProcesses?: boolean;
   execChecks?: NodeStatus["execChecks"];
@@ -110,6 +111,7 @@ export function describeNode(facts: NodeFacts): NodeStatus {
     ...(facts.missingVirtualIps?.length ? { missingVirtualIps: facts.missingVirtualIps } : {}),
     ...(facts.virtualIpConflicts?.length ? { virtualIpConflicts: facts.virtualIpConflicts } : {}),
     ...(facts.endangeredRoutes?.length ? { endangeredRoutes: facts.endangeredRoutes } : {}),
+    ...(facts.lostRoutes?.length ? { lostRoutes: facts.lostRoutes } : {}),
     ...(facts.lastService && { lastService: facts.lastService }),
     ...(facts.hidesProcesses && { hidesProcesses: true, execChecks: facts.execChecks }),
     ...(facts.refusesTakeover && !["connected", "none"].includes(connection.kind) &&

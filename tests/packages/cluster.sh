@@ -9,7 +9,7 @@
 set -euo pipefail
 
 cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
-readonly PARTS=(tutorial tarball deb user single_binary shipped_zookeeper secure backup faults dead_disks stalled_disk floating_ip unit_setup short_reserve unit_group unit_cases unit_recipes fencing fence_virsh fence_redfish systemd_unit alerts haproxy keepalived survivor removal shared_witness advice unfit_hosts unit_fit logout hardened_hosts peak_load)
+readonly PARTS=(tutorial tarball deb user single_binary shipped_zookeeper secure backup faults dead_disks stalled_disk floating_ip unit_setup short_reserve unit_group unit_cases unit_recipes fencing fence_virsh fence_redfish systemd_unit alerts haproxy keepalived survivor removal shared_witness advice repeated_checks unfit_hosts unit_fit logout hardened_hosts peak_load)
 [[ "$*" != --list ]] || exec printf '%s\n' "${PARTS[@]}"
 ((EUID == 0)) || { echo "tests/packages/cluster.sh needs root" >&2 && exit 1; }
 # shellcheck source=tools/test/stages.sh
@@ -20,7 +20,7 @@ tools/apt.sh curl=curl openssl=openssl ip=iproute2 ssh=openssh-client /sbin/mkfs
 
 needs_packages() { # PART...
   local part
-  for part; do [[ "${part}" == @(backup|fencing|fence_redfish|flink_hosts|hardened_hosts|shared_witness|short_reserve|tutorial|unit_cases|unit_recipes) ]] || return 0; done
+  for part; do [[ "${part}" == @(backup|fencing|fence_redfish|flink_hosts|hardened_hosts|repeated_checks|shared_witness|short_reserve|tutorial|unit_cases|unit_recipes) ]] || return 0; done
   return 1
 }
 
@@ -65,7 +65,7 @@ main() {
     tools/build/dist.sh "${HOSTTYPE}"
     [[ "$*" == faults ]] || tools/build/packages.sh dist "${HOSTTYPE}"
   fi
-  [[ " $* " != *" "@(backup|fencing|fence_redfish|short_reserve|tutorial|unit_cases|unit_recipes|single_binary|hardened_hosts|shipped_zookeeper|secure|shared_witness|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
+  [[ " $* " != *" "@(backup|fencing|fence_redfish|short_reserve|tutorial|unit_cases|unit_recipes|repeated_checks|single_binary|hardened_hosts|shipped_zookeeper|secure|shared_witness|faults)" "* || -n "${MASTERD_BIN:-}" ]] || tools/build/binary.sh
   tests/packages/image.sh
   [[ " $* " != *" hardened_hosts "* ]] || DEBIAN="${DEBIAN:-13}" tests/packages/image.sh tcsh rust-coreutils
   [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh "postgresql-${POSTGRESQL}"

@@ -74,7 +74,10 @@ export async function startClaims(master: Master, logger: Logger): Promise<Claim
 function systemOf(master: Master): ClaimSystem {
   const { masters } = master.cluster;
   return {
-    bootId: () => `${master.host.node} ${deviceOf(master).bootCount}`,
+    bootId: () =>
+      `${master.host.node} ${deviceOf(master).isContainer ? 0 : deviceOf(master).bootCount}`,
+    startId: () => `${deviceOf(master).isContainer ? deviceOf(master).bootCount : 0}`,
+    identifyAgent: (agent) => Promise.resolve(agent),
     loadMasters: () => Promise.resolve(master.cluster.configured.map((host) => ({ host }))),
     async openDevice(host, options) {
       while (!masters.has(host)) await delay(1000, LIMIT);

@@ -1,6 +1,7 @@
 /** Fence devices that are wrong, slow or busy, and hosts that several services fence. */
 import assert from "node:assert/strict";
 import { OPEN_ACL, type ZooKeeper } from "#zookeeper";
+import { digestOf } from "../../src/auth/tokens.ts";
 import { delay } from "../../src/base/async/delay.ts";
 import { confirmClaim, readClaims, type StoredClaim } from "../../src/election/claims.ts";
 import { type PowerOff, powerOffList } from "../../src/election/fence_records.ts";
@@ -32,6 +33,12 @@ import type { Master } from "./master.ts";
 
 /** Enough for the next test of a device that has a problem. */
 const RETEST_MS = 75_000;
+const AGENT = "fence_simulated";
+
+/** How a power-off names its agent and machine. */
+function orderOf(machine: string, agent = AGENT): Pick<PowerOff, "agent" | "machine"> {
+  return { agent: digestOf(agent), machine: digestOf(`${digestOf(agent)}\n${machine}`) };
+}
 
 /** A machine outside the cluster. */
 class Spare extends Device {
@@ -153,7 +160,35 @@ test("only other options end the doubt about a device whose off the host has sur
   await expectService(b);
 });
 
-test("a host that returns without a reboot discredits its device", async (stage) => {
+/** The claim of the first term has the start of the container. */
+async function becomeContainer({ a, b, world }: Stage): Promise<void> {
+  deviceOf(a).isContainer = true;
+  await switchTo(b);
+  crash(a, 0);
+  await world.run(LONG_MS);
+  await switchTo(a);
+}
+
+test("a container that has restarted after its off is fenced again", async (stage) => {
+  const { a, b, world } = stage;
+  await becomeContainer(stage);
+  for (const orders of ["b off,b on", "b off,b on,b off,b on"]) {
+    deviceOf(a).pause(Infinity);
+    await expectService(b, LEASE_MS + FENCING_MS);
+    await world.run(LONG_MS);
+    assert.deepEqual([ordersOf(a), reportOf(b)!.problem], [orders, undefined]);
+    await switchTo(a);
+  }
+});
+
+test("a host that returns without a reboot discredits its device", survive, { reserveMs: 4000 });
+
+test("a container that returns without a restart discredits its device", async (stage) => {
+  await becomeContainer(stage);
+  await survive({ ...stage, a: stage.a.host.master! });
+}, { reserveMs: 4000 });
+
+async function survive(stage: Stage): Promise<void> {
   const { a, b, cluster, world } = stage;
   const spare = miswire(stage, { isOn: true });
   // Nothing can prevent this first error. Here, the host has cleaned up before its pause.
@@ -166,7 +201,7 @@ test("a host that returns without a reboot discredits its device", async (stage)
   deviceOf(a).pause(Infinity);
   await expectNoStart(cluster);
   assert.deepEqual(spare.orders, ["b off", "b on"]);
-}, { reserveMs: 4000 });
+}
 
 test("a host that loses or regains its power during a test discredits nothing", async (stage) => {
   const { b, c, cluster, world } = stage;
@@ -266,6 +301,7 @@ async function fenceAsOtherService(
     wrongDevices: { add() {} },
     member: { participant: "z:8082", memberId: "z/" },
     bootId: "z",
+    identifyAgent: () => Promise.resolve(AGENT),
     onNews() {},
   });
   const { path } = await zk.create("/other-latch", new Uint8Array(), { mode: "ephemeral", signal });
@@ -323,7 +359,7 @@ function recordPowerOff({ a, cluster }: Stage, changes: Partial<PowerOff>): void
     const entry: PowerOff = {
       ...facts,
       device: "z",
-      machine: "a",
+      ...orderOf("a"),
       wasOn: true,
       result: "off",
       ...changes,
@@ -336,7 +372,9 @@ function recordPowerOff({ a, cluster }: Stage, changes: Partial<PowerOff>): void
 const NO_PROOFS: Record<string, Partial<PowerOff>> = {
   "a power-off before the claim": { zxid: "1" },
   "a power-off of another boot": { bootId: "other" },
-  "a power-off of another machine": { machine: "spare" },
+  "a power-off of another machine": orderOf("spare"),
+  "a power-off by another agent": orderOf("a", "true"),
+  "a power-off by 0.7.0, which names no agent,": { agent: undefined, machine: "a" },
   "a power-off of a container with the same boot ID": { participant: "z:1", memberId: "z/" },
   "an order without a result": { result: undefined },
   "a power-off that the host has survived": { result: "refuted" },
@@ -353,7 +391,7 @@ for (const [name, changes] of Object.entries(NO_PROOFS)) {
 
 test("a wrong device gives no proof through another service", async (stage) => {
   await discredit(stage);
-  recordPowerOff(stage, { machine: "spare" });
+  recordPowerOff(stage, orderOf("spare"));
   await expectNoStart(stage.cluster);
 });
 

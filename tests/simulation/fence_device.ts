@@ -19,6 +19,8 @@ export const BOOT_MS = 10_000;
 export class Device {
   isOn = true;
   bootCount = 0;
+  /** It keeps its boot ID. */
+  isContainer = false;
   pausedUntil = 0;
   fault: typeof DEVICE_FAULTS[number] | undefined;
   slowMs = 6000;

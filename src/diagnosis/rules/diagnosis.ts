@@ -18,6 +18,7 @@ import { DUPLICATE_IDENTITY } from "./identity_rules.ts";
 import { MAINTENANCE_RULES, withoutMaintenance } from "./maintenance_rules.ts";
 import { MASTER_RULES } from "./master_rules.ts";
 import { LEADER_RULES } from "./leader_rules.ts";
+import { HOST_NAME, PORT_CLOSED } from "./network_rules.ts";
 import { NOTIFY_FAILING } from "./notify_rules.ts";
 import { PROGRAM_RULES, SERVICE_DOWN } from "./program_rules.ts";
 import { PROTECTION_RULES } from "./protection_rules.ts";
@@ -46,10 +47,12 @@ export const RULES: readonly Rule[] = [
   ...PROTECTION_RULES,
   ZOOKEEPER_DISK,
   NAME_SERVICE,
+  HOST_NAME,
   FAILSAFE_FORCED,
   FAILSAFE_ACTIVE,
   ...ZOOKEEPER_RULES,
   HOST_DOWN,
+  PORT_CLOSED,
   FAILSAFE_UNCONFIRMED,
   ...PROGRAM_RULES,
   ...ELECTION_RULES,

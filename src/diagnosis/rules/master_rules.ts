@@ -1,3 +1,4 @@
+import { quoted } from "../../base/text/shell_word.ts";
 import { isOnlyImpaired, type MasterStatus } from "../collect/master_status.ts";
 import {
   answering,
@@ -29,6 +30,7 @@ import {
   unreachableReason,
 } from "./unreachable_masters.ts";
 import { duration, listed } from "../../base/text/phrases.ts";
+import { wrongNameOf } from "./network_rules.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 import { notedCleanups, possibleHolder } from "../open_claims.ts";
 import { programWords } from "../../supervisor/program_words.ts";
@@ -134,7 +136,8 @@ export const MASTER_RULES: readonly Rule[] = [
         ...new Set(others.map(({ answer }) => isSilent(answer) ? CHECK_HOST : START)),
       ].join(". ");
     },
-    causedBy: hostDownOf,
+    causedBy: (missing, snapshot) =>
+      hostDownOf(missing, snapshot) ?? wrongNameOf(missing, snapshot),
   }),
   rule({
     name: "masters-disconnected",
@@ -189,6 +192,23 @@ export const MASTER_RULES: readonly Rule[] = [
     advice: () =>
       "Add the host's own routes again with `ip route append`. Then replace what has changed them, " +
       "such as the agent IPsrcaddr, with the unit in docs/virtual-ip.md#source-address",
+  }),
+  rule({
+    name: "routes-lost",
+    severity: "warning",
+    // A switchover repairs it.
+    isTolerated: true,
+    isTransient: true,
+    when: (snapshot) => answering(snapshot).find(({ status }) => status.lostRoutes?.length),
+    sentence: ({ host, status: { lostRoutes = [] } }) =>
+      `${host} has lost routes from the virtual IP address, so its connections to ${
+        listed(lostRoutes.map((route) => route.split(" ")[0]!))
+      } have another source, or fail`,
+    advice: ({ host, status: { lostRoutes = [] } }) => {
+      const commands = routeCommands(lostRoutes);
+      return (commands ? `As root on ${host}, run \`${commands}\`, or repeat` : "Repeat") +
+        " what has added them. If they were meant to go, the next switchover ends this warning";
+    },
   }),
   rule({
     name: "masters-busy",
@@ -248,6 +268,9 @@ export const MASTER_RULES: readonly Rule[] = [
 
 const START = "Start the missing masters (`masterd start-cluster`); " +
   "`masterd doctor` on that host checks its ports";
+
+/** Advice has a limited length. */
+const MAX_COMMANDS = 400;
 
 export const VIRTUAL_IP_ADVICE = "Run `masterd check-config` on that host, and fix what it reports";
 
@@ -346,4 +369,17 @@ function disconnection({ name, status: { role, connection } }: AnsweringMaster):
   return role === "leader"
     ? `${fact} and leads only until its lease ends`
     : `${fact} and cannot lead`;
+}
+
+/** A route with several next hops has no interface, and gets no command. The next report has those that do not fit. */
+function routeCommands(routes: readonly string[]): string {
+  // An IPv6 route can have lost only its source. An IPv4 route must stay in front of the host's own.
+  return routes.filter((route) => route.includes(" dev ")).map((route) =>
+    `ip route ${route.split(" ")[0]!.includes(":") ? "replace" : "prepend"} ${
+      route.split(" ").map(quoted).join(" ")
+    }`
+  ).reduce(
+    (all, one) => all.length + one.length > MAX_COMMANDS ? all : all ? `${all}; ${one}` : one,
+    "",
+  );
 }

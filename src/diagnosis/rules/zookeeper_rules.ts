@@ -14,6 +14,7 @@ import {
 import { failsafeLeader } from "./failsafe_rules.ts";
 import { type Rule, rule, some, WAIT } from "./finding.ts";
 import { counted, listed } from "../../base/text/phrases.ts";
+import { wrongNameOf } from "./network_rules.ts";
 import { CHECK_HOST, hostDownOf, isSilent } from "./silent_hosts.ts";
 import { serverRestart } from "./remedies.ts";
 import { loneHost } from "./unreachable_masters.ts";
@@ -208,7 +209,8 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
           "real address there. Otherwise, check that the servers reach each other on their ports in conf/zoo.cfg"
         : unreachableAdvice("the missing servers", { ...snapshot, servers: missing }) +
           `. \`masterd quorum-status\` on a host with conf/zoo.cfg shows details. ${KEEP_DATA}`,
-    causedBy: hostDownOf,
+    causedBy: (missing, snapshot) =>
+      hostDownOf(missing, snapshot) ?? wrongNameOf(missing, snapshot),
   }),
 ];
 

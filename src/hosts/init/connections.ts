@@ -32,19 +32,20 @@ export interface Connection extends Route {
 
 /** Stands for any free port: it is in the range from which Linux takes those. */
 const SAMPLE_PORT = 47_613;
+const CONNECT_LIMIT_S = 8;
 const CLOSE_LIMIT_MS = 10_000;
 
 /** Tries each route. Hosts listen meanwhile, because a firewall that rejects a connection looks like a closed port. */
 export async function tryRoutes(
   routes: readonly Route[],
-  options: ShellOptions,
+  { limitSeconds = CONNECT_LIMIT_S, ...options }: ShellOptions & { limitSeconds?: number },
 ): Promise<Connection[]> {
   await using listeners = new AsyncDisposableStack();
   const open = new Map<Host | undefined, readonly number[]>();
   const { parallel } = options.ssh;
   await inParallel([...Map.groupBy(routes, ({ to }) => to)], parallel, async ([to, own]) => {
     const ports = new Set(own.filter(({ isPassive }) => !isPassive).map(portOf));
-    if (to) open.set(to, await listen(to, ports, { ...options, listeners }));
+    if (to && ports.size > 0) open.set(to, await listen(to, ports, { ...options, listeners }));
   });
   const replies = new Map<Route, string[]>();
   await inParallel([...Map.groupBy(routes, ({ from }) => from)], parallel, async ([from, own]) => {
@@ -52,7 +53,11 @@ export async function tryRoutes(
       const request = [`${portOf(route)}`, route.to ? "" : "srvr"];
       return route.addresses.flatMap((address) => [`${id}`, address, ...request]);
     });
-    const { output } = await runShell(from, withArguments(connectScript, targets), options);
+    const { output } = await runShell(
+      from,
+      withArguments(connectScript, [`${limitSeconds}`, ...targets]),
+      options,
+    );
     for (const [id, route] of own.entries()) {
       replies.set(route, output.filter((line) => line.startsWith(`masterd-port ${id} `)));
     }

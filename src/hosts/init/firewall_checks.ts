@@ -3,6 +3,7 @@ import { formatHostPort } from "../../config/values/host_port.ts";
 import { isOlder } from "../../base/version.ts";
 import { versionNotes } from "../../diagnosis/ensemble/versions.ts";
 import type { Finding } from "../../diagnosis/rules/finding.ts";
+import { firewallAdvice } from "../../diagnosis/rules/network_rules.ts";
 import { isIPv4 } from "../../net/ip_address.ts";
 import type { Host } from "../host.ts";
 import type { Connection, Route } from "./connections.ts";
@@ -76,7 +77,7 @@ function* checkIncoming(connections: readonly Connection[]): Generator<Finding> 
     yield error(
       "firewall",
       `${sources(fixed)} cannot connect to TCP port ${portsOf(fixed).join(", ")}`,
-      openAdvice(portsOf(fixed)),
+      firewallAdvice(portsOf(fixed)),
     );
   }
   if (free) {
@@ -84,7 +85,7 @@ function* checkIncoming(connections: readonly Connection[]): Generator<Finding> 
       "firewall",
       `workers on ${sources(free)} cannot connect to a port that the master chooses at its start`,
       `add --no-workers, or add -D high-availability.jobmanager.port=6123 and ${
-        openAdvice([6123])
+        firewallAdvice([6123])
       }`,
     );
   }
@@ -110,7 +111,7 @@ function* checkService(connections: readonly Connection[]): Generator<Finding> {
     "firewall",
     `${sources(blocked)} cannot connect to TCP port ${portsOf(blocked)} of your program, ` +
       "so clients may get no service while this host leads",
-    openAdvice(portsOf(blocked)),
+    firewallAdvice(portsOf(blocked)),
   );
 }
 
@@ -136,12 +137,6 @@ function* checkExisting(servers: readonly Connection[]): Generator<Finding> {
   if (servers.length > 1) {
     yield* versionNotes(servers.map((server) => ({ ...server, name: names([server]) })));
   }
-}
-
-function openAdvice(ports: readonly number[]): string {
-  const options = ports.map((port) => `--add-port=${port}/tcp`).join(" ");
-  return `allow that in the firewall, in a private network with \`ufw allow ${ports.join()}/tcp\` or ` +
-    `\`firewall-cmd --permanent ${options} && firewall-cmd --reload\``;
 }
 
 function sources(connections: readonly Connection[]): string {

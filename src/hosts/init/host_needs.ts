@@ -129,7 +129,7 @@ export async function hostNeeds(
 }
 
 /** The published port. A virtual IP address needs none, and then that of the health check is the best guess. */
-function servicePortOf(
+export function servicePortOf(
   { service: { address, virtualIps }, jobmanager }: Configuration,
 ): number | undefined {
   // Another host in the address is a proxy, which may use any port of the masters.

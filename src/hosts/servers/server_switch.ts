@@ -33,6 +33,7 @@ export interface SwitchOptions extends SwitchedCluster, Pick<Operation, "output"
   readonly isForced: boolean;
   readonly timeoutMs: number;
   ensemble(): Promise<EnsembleState>;
+  closedPortRisk?(server: ServerDaemon): Promise<string | undefined>;
   oldMasters(): Promise<OldMasters>;
 }
 
@@ -83,7 +84,8 @@ async function requireSafeStop(server: ServerDaemon, options: SwitchOptions): Pr
   }
   const risk = unread.length > 0
     ? `${listed(unread)} cannot be searched for masters older than 0.3.0`
-    : await options.risk?.();
+    : await options.risk?.() ??
+      (options.isForced ? undefined : await options.closedPortRisk?.(server));
   if (risk && !options.isForced) throw refusal(`${risk}. To accept that, use --force`);
   // Last, because the other checks take time.
   const ensemble = await options.ensemble();

@@ -14,6 +14,7 @@ import { readStartRecord, startRecordOf, startVersion } from "./changes.ts";
 import { isOwnHost } from "./needs.ts";
 import { findUnits, findUnmanaged, isRunning, stopUnitsAndInstances, type Unit } from "./unit.ts";
 import type { UnitNeeds } from "./unit_file.ts";
+import { findRestartRisk } from "../closed_ports.ts";
 import { rejectFailingStarts } from "../servers/host_steps.ts";
 
 /** The plan lists the daemons of all hosts. */
@@ -84,7 +85,14 @@ async function restart(daemon: ConfiguredDaemon, operation: LocalOperation): Pro
   if (daemon.kind === "master" && operation.masters.length === 1) await validate(daemon, operation);
   // A line with another user would otherwise be called over SSH.
   const local = { ...daemon, host: { ...daemon.host, isLocal: true } };
-  if (local.kind === "server") await rejectFailingStarts([local], operation);
+  if (local.kind === "server") {
+    await rejectFailingStarts([local], operation);
+    const risk = await findRestartRisk(operation.configuration, [local], {
+      ...operation,
+      isLocal: true,
+    });
+    if (risk) throw new OperationError(`Not restarted: ${risk}. Open that in the firewall.`);
+  }
   await using _ = await cluster.markOperation({ restartsServers: daemon.kind === "server" });
   const scripts = scriptRestarter(operation);
   const restarter = {

@@ -15,6 +15,7 @@ import {
 } from "#zookeeper";
 import { abortable, aborted } from "../../base/async/abortable.ts";
 import { repeat } from "../../base/async/delay.ts";
+import type { LatestValue } from "../../base/async/latest_value.ts";
 import { runTasks } from "../../base/async/run_together.ts";
 import type { FenceSettings } from "../../config/sections/fencing.ts";
 import type { HighAvailabilityServices } from "../../coordination/services.ts";
@@ -49,7 +50,7 @@ export interface ClaimsOptions
     PowerOptions,
     Pick<SettlementOptions, "ask">,
     Pick<WrongDevicesOptions, "wrongDeviceList">,
-    Pick<PowerOffsOptions, "powerOffList"> {
+    Pick<PowerOffsOptions, "powerOffList" | "identifyAgent"> {
   policy: FenceSettings | undefined;
   services: Pick<
     HighAvailabilityServices,
@@ -57,6 +58,8 @@ export interface ClaimsOptions
   >;
   /** Absent if no mount is listed. Rejects only with the signal's reason. */
   hasDisk?: (signal: AbortSignal) => Promise<boolean>;
+  /** Whether a listed unit pulls in a disk that is not listed. That can begin during a term. */
+  hasLaterDisk?: LatestValue<boolean>;
   defects: () => readonly Defect[];
   replica?: Pick<Replica, "whyNotAlone">;
   /** Undefined if that master does not answer. Never rejects. */
@@ -150,12 +153,12 @@ export class Claims implements AsyncDisposable {
     leadership: Leadership,
     { pause, signal }: Pick<Turn, "pause"> & { signal: AbortSignal },
   ): Promise<AsyncDisposable> {
-    const { policy, hasDisk, member } = this.#options;
+    const { policy, hasDisk, hasLaterDisk, member } = this.#options;
     await using stack = new AsyncDisposableStack();
     stack.defer(() => this.own.end().then(this.#wake));
     if (leadership.isForced) stack.use(this.#leases?.force(leadership));
     try {
-      if (!policy && !await hasDisk?.(signal)) {
+      if (!policy && !hasLaterDisk?.value && !await hasDisk?.(signal)) {
         await this.own.begin(leadership, "none");
         if (!leadership.isForced) await this.#leases?.run(signal);
       } else if (leadership.isForced) {
@@ -175,8 +178,11 @@ export class Claims implements AsyncDisposable {
 
   /** Runs until the signal aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const { policy, hasDisk, services, logger } = this.#options;
-    if (!policy && !hasDisk) return await aborted(signal);
+    const { policy, hasDisk, hasLaterDisk, services, logger } = this.#options;
+    if (!policy && !hasDisk) {
+      await (hasLaterDisk?.until(Boolean, { signal }).catch(() => {}) ?? aborted(signal));
+      if (signal.aborted) return;
+    }
     const source = services.zookeeper!;
     const follow = (zk: ZooKeeper, signal: AbortSignal) =>
       watchUntil<void>(zk, (round) => this.#update(zk, round), {
@@ -185,6 +191,7 @@ export class Claims implements AsyncDisposable {
       });
     let revision = this.own.revision;
     const review = (): void => {
+      if (hasLaterDisk?.value) this.own.claimLate();
       const before = revision;
       revision = this.own.revision;
       if (revision !== before) this.#wake();

@@ -1,10 +1,12 @@
 /**
  * Lets the services of one ZooKeeper share a power-off. Only one leader at a time switches a host off, and its success
- * settles the claims of that boot in all services whose files name the same machine. A service that cannot use the list
+ * settles the claims of that boot in all services that name the same machine to the same agent. A service that cannot use the list
  * fences by itself.
  * @module
  */
 import { retryOnConnectionLoss, statIfAllowed, type ZooKeeper } from "#zookeeper";
+import { digestOf } from "../../auth/tokens.ts";
+import { abortable } from "../../base/async/abortable.ts";
 import { isSameName } from "../../diagnosis/text.ts";
 import { type Claim, claimedHost, type StoredClaim } from "../../election/claims.ts";
 import { hostIdOf, type Member } from "../../election/failsafe/record.ts";
@@ -18,6 +20,9 @@ export interface PowerOffsOptions {
   wrongDevices: Pick<WrongDevices, "add">;
   member: Member;
   bootId: string | undefined;
+  startId?: string;
+  /** That of this service. */
+  identifyAgent: () => Promise<string>;
   /** `update()` has something to write. */
   onNews: () => void;
 }
@@ -60,6 +65,11 @@ export class PowerOffs {
     return all?.find((entry) => hasEnded(entry, stored));
   }
 
+  /** Whether this service would have given the same order. Another agent can be a placeholder that switches nothing. */
+  async isLikeOwn(entry: PowerOff, machine: string, signal: AbortSignal): Promise<boolean> {
+    return entry.machine === (await this.#identify(machine, signal)).machine;
+  }
+
   /** Whether the agent of another leader is switching off the host of this claim. */
   async isBusy(leadership: Leadership, claim: Claim, signal: AbortSignal): Promise<boolean> {
     const { zk, path: latch } = leadership.latchCheck!;
@@ -70,8 +80,9 @@ export class PowerOffs {
 
   /** Call this before an `off`. Undefined if another leader is at work, or has succeeded. */
   async order(stored: StoredClaim, options: OrderOptions): Promise<Order | undefined> {
-    const { leadership, device, machine, isOverdue, signal } = options;
-    const { claim, claim: { bootId = "", participant, memberId } } = stored;
+    const { leadership, device, isOverdue, signal } = options;
+    const { agent, machine } = await this.#identify(options.machine, signal);
+    const { claim, claim: { bootId = "", startId, participant, memberId } } = stored;
     const { zk, path: latch } = leadership.latchCheck!;
     let own: PowerOff | undefined;
     let [wasOn, isRefused] = [options.wasOn, false];
@@ -83,7 +94,8 @@ export class PowerOffs {
       wasOn ||= last !== undefined && last.wasOn && last.result !== "refuted" &&
         follows(last, stored);
       const zxid = String(zk.seenZxid);
-      own = { bootId, participant, memberId, device, machine, zxid, wasOn, orderedBy: latch };
+      const host = { bootId, startId, participant, memberId };
+      own = { ...host, device, agent, machine, zxid, wasOn, orderedBy: latch };
       return [own, ...all.filter((one) => one !== last)];
     };
     const write = () => this.#options.powerOffList.update(zk, change, signal);
@@ -109,7 +121,8 @@ export class PowerOffs {
 
   /** Call this at each change of the node, and after `onNews`. */
   async update(zk: ZooKeeper, watching: Watching): Promise<void> {
-    const { powerOffList: list, member: { participant, memberId }, bootId } = this.#options;
+    const { powerOffList: list, member: { participant, memberId }, bootId, startId } =
+      this.#options;
     const { signal } = watching;
     for (const ended of this.#ended) {
       await list.update(zk, (all) => withEnd(all, ended), signal);
@@ -119,7 +132,11 @@ export class PowerOffs {
       await list.update(zk, (all) => withRestoration(all, claim), signal);
       this.#restored.delete(claim);
     }
-    const isOwn = (one: PowerOff): boolean => isOfBoot(one, { participant, memberId, bootId });
+    // Another container of this host may have shown that the order has failed.
+    const hasRestarted = (one: PowerOff): boolean =>
+      one.result !== "refuted" && Boolean(one.startId && startId && one.startId !== startId);
+    const isOwn = (one: PowerOff): boolean =>
+      isOfBoot(one, { participant, memberId, bootId }) && !hasRestarted(one);
     if (!(await list.read(zk, watching))?.some(isOwn)) return;
     await list.update(zk, (all) => this.#refute(zk, { all, own: all.find(isOwn), signal }), signal);
   }
@@ -133,9 +150,21 @@ export class PowerOffs {
     const others = all.filter((one) => one !== own);
     if (own.result === undefined) return others;
     const { wrongDevices } = this.#options;
-    wrongDevices.add({ host: claimedHost(own), device: own.device, isAfterOff: true });
+    // The failure of another agent says nothing about the device, which has the same key for all agents.
+    const { agent } = await this.#identify("", signal);
+    if ((own.agent ?? agent) === agent) {
+      wrongDevices.add({ host: claimedHost(own), device: own.device, isAfterOff: true });
+    }
     // The masters of other services on this host need the entry, too.
     return own.result === "off" ? [{ ...own, result: "refuted" }, ...others] : undefined;
+  }
+
+  async #identify(
+    machine: string,
+    signal: AbortSignal,
+  ): Promise<Record<"agent" | "machine", string>> {
+    const agent = digestOf(await abortable(this.#options.identifyAgent(), signal));
+    return { agent, machine: digestOf(`${agent}\n${machine}`) };
   }
 }
 

@@ -223,14 +223,14 @@ export class Settlement {
     }
   }
 
-  /** The file of another service may be wrong, so its power-off counts only if this master would have ordered the same. */
+  /** The file or the agent of another service may be wrong, so its power-off counts only if this master would have ordered the same. */
   async #findPowerOff(zk: ZooKeeper, signal: AbortSignal): Promise<PowerOff | undefined> {
     const { power, powerOffs, wrongDevices } = this.#options;
     return await retryOnConnectionLoss(async () => {
       const entry = await powerOffs.find(zk, this.stored, signal);
       const device = entry &&
         await abortable(power.open(this.#host).catch(() => undefined), signal);
-      if (device === undefined || device.machine !== entry!.machine) return undefined;
+      if (!device || !await powerOffs.isLikeOwn(entry!, device.machine, signal)) return undefined;
       return await wrongDevices.read(zk, deviceKey(this.#host, device), signal) ? undefined : entry;
     }, { signal });
   }

@@ -1,5 +1,6 @@
 /** Asks a fence agent what it can do, and decides whether its "off" can be a proof. It contacts no device. */
-import { basename } from "node:path";
+import { createHash } from "node:crypto";
+import { basename, dirname, join } from "node:path";
 import { runTool } from "../../os/run_tool.ts";
 import { type AgentParameter, attributeOf, parseParameters, tagsOf } from "../agent_parameters.ts";
 import { hasFailedToStart } from "./agent_output.ts";
@@ -20,8 +21,13 @@ export const AGENT_DIRECTORIES = "/usr/local/sbin:/usr/sbin:/sbin";
 const USE_ANOTHER = "use an agent that switches its power, such as fence_ipmilan";
 const METADATA_TIMEOUT_MS = 20_000;
 const EXITS_NOT_STARTED = [126, 127];
-/** Their metadata does not show it. fence_crosslink even reports "off" for a dead link. */
-const WITHOUT_POWER = /^fence_(ack_manual|aws_vpc_net|crosslink|evacuate)$/;
+/**
+ * Their metadata does not show it. fence_crosslink even reports "off" for a dead link. fence_sbd writes its order to a
+ * disk, and reads it back as the state, whether or not a daemon has obeyed it.
+ */
+const WITHOUT_POWER = /^fence_(ack_manual|aws_vpc_net|compute|crosslink|evacuate|sbd)$/;
+/** Only fence_sbd has it. A link to that agent reports its own name. */
+const SBD_PARAMETER = "sbd_path";
 /** The RPM fence-agents-all lacks them. */
 const OWN_PACKAGES = /^fence_(virsh|pve)$/;
 
@@ -46,6 +52,24 @@ export async function inspectAgent(agent: string, signal: AbortSignal): Promise<
   return metadata;
 }
 
+/**
+ * The same for the same agent, however a service names it. One of the distribution may have another version on each
+ * host, but any other program can have the name of a real agent. Never rejects.
+ */
+export async function identifyAgent(agent: string): Promise<string> {
+  const paths = agent.includes("/")
+    ? [agent]
+    : agentEnvironment().PATH!.split(":").map((directory) => join(directory, agent));
+  for (const path of paths) {
+    const info = await Deno.stat(path).catch(() => undefined);
+    if (!info?.isFile || (info.mode! & 0o111) === 0) continue;
+    if (/^(?:\/usr)?\/s?bin$/.test(dirname(path))) return basename(path);
+    const content = await Deno.readFile(path).catch(() => path);
+    return `${basename(path)} ${createHash("sha256").update(content).digest("hex")}`;
+  }
+  return agent;
+}
+
 export function howToInstall(agent: string): string {
   const [, rpm = "all"] = OWN_PACKAGES.exec(basename(agent)) ?? [];
   return `run as root: apt-get install fence-agents, or dnf install fence-agents-${rpm}`;
@@ -67,7 +91,10 @@ function parseMetadata(agent: string, xml: string): AgentMetadata {
   const reported = tagsOf(xml, "resource-agent").flatMap((tag) => attributeOf(tag, "name") ?? []);
   const names = [basename(agent), ...reported];
   const parameters = parseParameters(xml);
-  const objection = findObjection(names, tagsOf(xml, "action"));
+  const objection = findObjection(
+    parameters.has(SBD_PARAMETER) ? ["fence_sbd"] : names,
+    tagsOf(xml, "action"),
+  );
   const warning = names.includes("fence_dummy")
     ? `${agent} switches no power, so two copies can run; use it only for trials`
     : undefined;

@@ -3,7 +3,7 @@
 import { delay } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import type { Logger } from "../../base/log/logger.ts";
-import type { HeldDisk } from "./unit_status.ts";
+import type { HeldDisk, UnlistedDisk } from "./unit_status.ts";
 
 export interface DiskPeers {
   others(): readonly string[];
@@ -12,6 +12,8 @@ export interface DiskPeers {
     master: string,
     options: { isExpected: boolean; signal: AbortSignal },
   ): Promise<readonly HeldDisk[]>;
+  /** Undefined for another name of this master. Rejects if the master is silent. */
+  askUnlisted?(master: string, signal: AbortSignal): Promise<readonly UnlistedDisk[] | undefined>;
 }
 
 const INTERVAL_MS = 200;
@@ -41,6 +43,16 @@ export class DiskHolders {
   async findHolder(signal: AbortSignal): Promise<string | undefined> {
     await this.#askAll(signal);
     return this.#answers.keys().next().value;
+  }
+
+  /** The unlisted disks of each other master that answers. */
+  async unlistedOfOthers(signal: AbortSignal): Promise<(readonly UnlistedDisk[])[]> {
+    const answers = await Promise.all(
+      this.#peers.others().map((master) =>
+        this.#peers.askUnlisted?.(master, signal).catch(() => undefined)
+      ),
+    );
+    return answers.filter((disks) => disks !== undefined);
   }
 
   /** Ends the current wait, at the operator's risk. */

@@ -44,9 +44,9 @@ export function gateFiles(
   };
 }
 
-/** A transient unit, as of `systemd-run`, is gone after its stop. */
+/** A transient unit, as of `systemd-run`, is gone after its stop. An unlisted disk may have other users. */
 export function protectableMembers({ members, units }: Survey): Member[] {
-  return members.filter(({ name }) => units.get(name)!.Transient !== "yes");
+  return members.filter(({ name, unlisted }) => !unlisted && units.get(name)!.Transient !== "yes");
 }
 
 /** Omits the instances that have no file of their own, and need no other gate than their template. */

@@ -1,11 +1,20 @@
 /** The members of the list on this host, as daemon, guard and `masterd release` all see them. */
 
+import { LatestValue } from "../../base/async/latest_value.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { DiskHealth } from "./disk_health.ts";
 import { blockSourceOf } from "./disk_identity.ts";
 import { isProtected, requiresGate } from "./drop_in.ts";
 import { Gates } from "./gate.ts";
-import { type Member, memberOf, type Survey, surveyUnits, whyNeedsCleanup } from "./members.ts";
+import {
+  isLocalDisk,
+  type Member,
+  memberOf,
+  type Survey,
+  surveyUnits,
+  whyNeedsCleanup,
+  withUnlisted,
+} from "./members.ts";
 import { LINUX, type UnitSystem } from "./system.ts";
 import {
   haveStopActionsSucceeded,
@@ -18,9 +27,13 @@ import {
 } from "./systemctl.ts";
 import { mountPointOf } from "./unit_name.ts";
 import type { HeldDisk, UnitFailure } from "./unit_status.ts";
+import { UnlistedDisks } from "./unlisted_disks.ts";
 
 export class HostUnits implements Survey {
   readonly gates: Gates;
+  readonly unlistedDisks: UnlistedDisks;
+  /** Whether the members have an unlisted disk that other hosts may share. */
+  readonly hasLaterDisk: LatestValue<boolean> = new LatestValue(false);
   /** Of the latest survey, and empty before the first. */
   units: Survey["units"] = new Map();
   vital: Survey["vital"] = new Map();
@@ -29,7 +42,23 @@ export class HostUnits implements Survey {
 
   constructor(readonly listed: readonly string[], readonly system: UnitSystem = LINUX) {
     this.gates = new Gates(listed, system);
-    this.#members = this.gates.readMembers();
+    this.#setMembers(this.gates.readMembers());
+    this.unlistedDisks = new UnlistedDisks(this, this.gates.readOtherMounts());
+  }
+
+  /** Lets a cleanup in another process know the members. */
+  record(): void {
+    this.gates.writeMembers(this.members, this.unlistedDisks.others);
+  }
+
+  /** Changes what is known about an unlisted disk. */
+  noteUnlisted({ name, disk }: Member, unlisted: Member["unlisted"] & object): void {
+    this.#setMembers(
+      this.members.map((one) =>
+        one.name === name && one.disk === disk ? { ...one, unlisted } : one
+      ),
+    );
+    this.record();
   }
 
   /** Otherwise `members` follow from the names alone. */
@@ -46,7 +75,7 @@ export class HostUnits implements Survey {
    * prevents a new stop action only until the next `install-units`.
    */
   get needingCleanup(): Member[] {
-    return this.members.flatMap((member) =>
+    return this.members.filter((member) => !isLocalDisk(member)).flatMap((member) =>
       [memberOf(member.name, { ...member, unit: this.units.get(member.name) }), member]
         .find(whyNeedsCleanup) ?? []
     );
@@ -59,9 +88,18 @@ export class HostUnits implements Survey {
 
   /** Read from the kernel at each call. */
   get heldDisks(): HeldDisk[] {
-    return this.members.flatMap(({ name: unit, disk }) => {
-      const device = disk && this.system.findDisk(disk)?.device;
-      return device ? [{ unit, device }] : [];
+    return this.members.flatMap((member) => {
+      const device = member.disk && !isLocalDisk(member) &&
+        this.system.findDisk(member.disk)?.device;
+      return device ? [{ unit: member.name, device }] : [];
+    });
+  }
+
+  /** For a master that has started nothing. An unlisted disk may then be mounted because it belongs to the host. */
+  get strayDisks(): HeldDisk[] {
+    return this.heldDisks.filter(({ unit }) => {
+      const { unlisted } = this.member(unit);
+      return unlisted === undefined || unlisted.isShared;
     });
   }
 
@@ -80,10 +118,10 @@ export class HostUnits implements Survey {
     return [...this.heldDisks, ...this.freedDisks];
   }
 
-  /** The mounts that have a disk, in the order of their start. */
+  /** The listed mounts that have a disk, in the order of their start. */
   get disks(): { unit: string; source: string; health: DiskHealth }[] {
-    return this.members.flatMap(({ name: unit, disk: source }) => {
-      if (source === undefined) return [];
+    return this.members.flatMap(({ name: unit, disk: source, unlisted }) => {
+      if (source === undefined || unlisted) return [];
       if (!this.#health.has(source)) this.#health.set(source, new DiskHealth(source, this.system));
       return [{ unit, source, health: this.#health.get(source)! }];
     });
@@ -152,16 +190,25 @@ export class HostUnits implements Survey {
     { suspects = [], signal }: { suspects?: readonly string[]; signal: AbortSignal },
   ): Promise<void> {
     const known = [...suspects, ...this.members.map(({ name }) => name)];
-    const { members, units, vital } = await surveyUnits(this.listed, {
+    const survey = await surveyUnits(this.listed, {
       suspects: known,
       run: this.system.run,
       signal,
     });
-    this.#members = await Promise.all(
-      members.map((member) => this.#asInstalled(member, units.get(member.name)!, signal)),
+    const members = await Promise.all(
+      survey.members.map((member) =>
+        this.#asInstalled(member, survey.units.get(member.name)!, signal)
+      ),
     );
+    const disks = await this.unlistedDisks.find(survey, signal);
+    const units = new Map(survey.units);
+    for (const { name, disk } of disks) {
+      if (!units.has(name)) units.set(name, await this.stateOf(name, signal));
+      this.system.rememberDisk(disk!, { path: mountPointOf(name) });
+    }
+    this.#setMembers(withUnlisted(members, disks));
     this.units = units;
-    this.vital = vital;
+    this.vital = survey.vital;
   }
 
   async stateOf(name: string, signal: AbortSignal): Promise<UnitProperties> {
@@ -220,14 +267,26 @@ export class HostUnits implements Survey {
       ? known.disk
       : blockSourceOf(isUnitStopped(unit) ? unit : await this.readMountUnit(name, signal));
     // Each time, because the boot can mount a file system of the host after the master has started.
-    for (const path of source && this.system.findDisk(source)?.paths || []) {
-      if (path === "/") return undefined;
+    if (source === undefined || await this.isDiskOfHost(source, signal)) return undefined;
+    this.system.rememberDisk(source, { path: mountPointOf(name) });
+    return source;
+  }
+
+  /** Whether the device also has a file system that the boot has mounted. */
+  async isDiskOfHost(source: string, signal: AbortSignal): Promise<boolean> {
+    for (const path of this.system.findDisk(source)?.paths ?? []) {
+      if (path === "/") return true;
       if (this.listed.map(mountPointOf).includes(path)) continue;
       const other = await this.readMountUnit(path, signal);
-      if (blockSourceOf(other) && !/\bnoauto\b/.test(other.Options ?? "")) return undefined;
+      if (blockSourceOf(other) && !/\bnoauto\b/.test(other.Options ?? "")) return true;
     }
-    if (source) this.system.rememberDisk(source, { path: mountPointOf(name) });
-    return source;
+    return false;
+  }
+
+  #setMembers(members: readonly Member[] | undefined): void {
+    this.#members = members;
+    const hasOne = this.members.some((member) => member.unlisted && !isLocalDisk(member));
+    if (hasOne !== this.hasLaterDisk.value) this.hasLaterDisk.set(hasOne);
   }
 
   /** Empty for a mount that somebody has made by hand. */

@@ -10,8 +10,15 @@ import { duration } from "../../base/text/phrases.ts";
 import { type UnitLimits, UNLIMITED_UNIT_MS } from "../command_options.ts";
 import { KILLED_MESSAGE } from "../command_state.ts";
 import type { HostUnits } from "./host_units.ts";
-import { isListed, type Member, triggersOf } from "./members.ts";
-import { isSettled, isUnitStopped, parseTimeSpan, STOP, type UnitProperties } from "./systemctl.ts";
+import { isListed, isLocalDisk, type Member, triggersOf } from "./members.ts";
+import {
+  isSettled,
+  isUnitStopped,
+  parseTimeSpan,
+  type Run,
+  STOP,
+  type UnitProperties,
+} from "./systemctl.ts";
 import { mountPointOf, typeOf } from "./unit_name.ts";
 import type { UnitStep } from "./unit_status.ts";
 
@@ -28,6 +35,8 @@ export const QUERY_TIMEOUT_MS = 10_000;
 /** systemd's default for a unit. It also limits the wait for systemd itself. */
 export const USUAL_STOP_MS = 90_000;
 const POLL_MS = 200;
+/** systemd finishes a slower unmount by itself. */
+const LOCAL_UNMOUNT_MS = 500;
 const EXIT = { timeoutMs: 10_000, intervalMs: 10 };
 /** An interrupted start of a resource needs an operator, so a stop lets it continue for this time. */
 const LAST_START_MS = 10_000;
@@ -41,6 +50,15 @@ export function isLimitedBySystemd(unit: UnitProperties): boolean {
   return parseTimeSpan(
     TimeoutUSec ?? (state === "deactivating" ? TimeoutStopUSec : TimeoutStartUSec),
   ) < Infinity;
+}
+
+/** For a disk that no other host needs. Never rejects. */
+export async function tryToUnmount(
+  name: string,
+  { run, signal }: { run: Run; signal: AbortSignal },
+): Promise<void> {
+  await abortAfter({ ms: LOCAL_UNMOUNT_MS, signal }, (signal) => run([...STOP, "--", name], signal))
+    .catch(() => {});
 }
 
 export class UnitJobs {
@@ -93,6 +111,10 @@ export class UnitJobs {
     const { name, kind, instances } = member;
     const host = this.#host;
     if (host.isForeign(member)) return "stopped";
+    if (isLocalDisk(member)) {
+      await tryToUnmount(name, { run: host.system.run, signal });
+      return "stopped";
+    }
     let unit: UnitProperties = {};
     const overdue = await this.#limit({ unit: name, kind: "stopping" }, {
       act: async (signal) => void (unit = await this.#stop(member, signal)),

@@ -41,6 +41,8 @@ export interface Member {
   instances?: string;
   /** The source of this mount, if that is a block device without any of the host's own file systems. */
   disk?: string;
+  /** Set for a disk that its anchor pulls in (unlisted_disks.ts). `isShared` is absent until another master has told. */
+  unlisted?: { uuid?: string; isShared?: boolean };
 }
 
 export interface Survey {
@@ -127,12 +129,24 @@ function withInstances(member: Member, members: readonly Member[]): Member {
 }
 
 /** Why closing its gate and killing its cgroup may not end this member. Continues a sentence that begins with its name. */
-export function whyNeedsCleanup(
-  { name, kind, hasStopAction, isUnprotected }: Member,
-): string | undefined {
+export function whyNeedsCleanup(member: Member): string | undefined {
+  const { name, kind, hasStopAction, isUnprotected } = member;
+  if (isLocalDisk(member)) return undefined;
   if (kind === "mount" || kind === "trigger") return `is a ${typeOf(name)} unit`;
   if (kind === "resource" || hasStopAction) return "has a stop action";
   return isUnprotected ? "has no drop-in file" : undefined;
+}
+
+/** An unlisted disk of which each host has its own. It is unmounted if that is quick, and nothing waits for it. */
+export function isLocalDisk({ unlisted }: Member): boolean {
+  return unlisted?.isShared === false;
+}
+
+/** An unlisted disk stops after the unit that pulls it in. */
+export function withUnlisted(members: readonly Member[], disks: readonly Member[]): Member[] {
+  return members.flatMap((
+    member,
+  ) => [...disks.filter(({ anchor }) => anchor === member.name), member]);
 }
 
 export function isListed({ name, anchor }: Member): boolean {
@@ -149,7 +163,7 @@ export function isDiskCheck(name: string): boolean {
  * another occasion, such as a shutdown or a restore.
  */
 export function startsAtBoot(member: Member, { members, units }: Survey): boolean {
-  return !isListed(member) && targetsWanting(units.get(member.name))
+  return !isListed(member) && !member.unlisted && targetsWanting(units.get(member.name))
     .filter((name) => !members.some((other) => other.name === name))
     .some((name) => isBootTarget(name) || unitCondition(units.get(name) ?? {}) !== "ended");
 }

@@ -166,7 +166,7 @@ export class UnitSequence {
     const limit = { act: "Asking systemd", timeoutMs: QUERY_TIMEOUT_MS, signal };
     const isCurrent = await abandonAfter(async (signal) => {
       await host.survey({ signal });
-      host.gates.writeMembers(host.members);
+      host.record();
     }, limit).then(() => true, () => false);
     return host.members.filter((member) => {
       const unit = host.units.get(member.name)!;

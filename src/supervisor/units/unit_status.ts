@@ -26,7 +26,7 @@ export interface UnitStep {
  * - `outdated`: its drop-in file, or the runner of OCF agents, differs from what setup would write now.
  * - `escaped`: its main process is outside its cgroup.
  * - `empty`: this oneshot service has lost all its lasting processes, and there is no health check.
- * - `stray`: it depends on a listed unit, and is active although this master does not run the units.
+ * - `stray`: it depends on a listed unit, or is a shared disk that one pulls in, and is active although this master does not run the units.
  * - `unprobed`: this OCF resource was started before the boot, and is not known to be stopped.
  * - `stalled`: the device of this mount has requests in flight, and completes none.
  * - `missing`: this standby lacks the device of this mount, and nothing would provide it at the start.
@@ -67,12 +67,19 @@ export interface HeldDisk {
   device: string;
 }
 
+/** A file system that a listed unit pulls in. Its UUID tells whether the hosts share it. */
+export interface UnlistedDisk {
+  unit: string;
+  uuid: string;
+}
+
 /** All fields are absent if the program is a command. */
 export interface UnitReport {
   units?: readonly UnitStatus[];
   unitStep?: UnitStep;
   unitProblems?: readonly UnitProblem[];
   heldDisks?: readonly HeldDisk[];
+  unlistedDisks?: readonly UnlistedDisk[];
   /** This elected master starts nothing while these other masters have a disk. */
   awaitedDisks?: readonly (HeldDisk & { master: string })[];
 }

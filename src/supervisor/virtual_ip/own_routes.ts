@@ -1,6 +1,7 @@
 /**
  * Finds routes of the host that a program has replaced with ones that depend on a virtual address. Nothing restores
- * them when the address goes, so the former leader can be cut off.
+ * them when the address goes, so the former leader can be cut off. Also finds routes from a virtual address that have
+ * vanished, as when a network manager removes that address for a moment.
  * @module
  */
 import { Buffer } from "node:buffer";
@@ -27,6 +28,8 @@ export interface Route {
   readonly gateway?: string;
   /** For an IPv4 route, the IPv4 addresses of its interface. */
   readonly linkAddresses: readonly string[];
+  /** What else `ip route` needs to add it again. Absent if the kernel or a routing daemon manages it. */
+  readonly details?: { readonly link?: number; readonly words: string };
 }
 
 export interface RouteSystem {
@@ -40,6 +43,7 @@ const MAX_ROUTES = 5000;
 const PAUSE_MS = 500;
 const ROUTE_HEADER_BYTES = 12;
 const [LOCAL_TABLE, RTNH_F_ONLINK, RTM_F_CLONED] = [255, 4, 0x200];
+const RTPROT_STATIC = 4;
 const RTMGRP = { ipv4Route: 0x40, ipv6Route: 0x400 };
 /** A BPF program that drops no event. */
 const KEEP_ALL: ArrayBuffer = Uint32Array.of(0x06, 0xffffffff).buffer;
@@ -51,6 +55,12 @@ export class OwnRoutes {
   /** Resolves when the routes from before are known, or cannot be read. */
   readonly before: Promise<readonly Route[]>;
   readonly #system: RouteSystem;
+  readonly #changes = new LatestValue(0);
+  /** The routes from a virtual address, as `ip route` takes them, by their destination and source. */
+  readonly #sourced = new Map<string, { words: string; isLost: boolean }>();
+  #isProgramRunning = true;
+  /** The program may have removed its routes since the last comparison. */
+  #hasProgramStopped = false;
 
   constructor(system: RouteSystem, logger: Logger) {
     this.#system = system;
@@ -60,14 +70,30 @@ export class OwnRoutes {
     });
   }
 
+  /** The routes from a virtual address that have vanished while the program ran. Those with a gateway come last. */
+  get lost(): string[] {
+    return [...this.#sourced.values()].filter(({ isLost }) => isLost).map(({ words }) => words)
+      .sort((one, other) => Number(one.includes(" via ")) - Number(other.includes(" via ")));
+  }
+
+  noteProgram(isRunning: boolean): void {
+    this.#isProgramRunning = isRunning;
+    this.#hasProgramStopped ||= !isRunning;
+    this.#changes.set(this.#changes.value + 1);
+  }
+
   /** Returns when the signal aborts, and never rejects. */
   async watch(held: () => readonly PlacedIp[], signal: AbortSignal): Promise<void> {
-    const changes = new LatestValue(0);
+    const changes = this.#changes;
     const compare = async (before: readonly Route[], signal: AbortSignal): Promise<never> => {
       for (;; await delay(PAUSE_MS, { signal })) {
         const seen = changes.value;
         const now = await abortable(this.#system.readRoutes().catch(() => undefined), signal);
-        if (now) this.endangered = findEndangered(before, { now, ips: held() });
+        if (now) {
+          this.endangered = findEndangered(before, { now, ips: held() });
+          this.#followSources(now, held());
+          if (changes.value === seen) this.#hasProgramStopped = !this.#isProgramRunning;
+        }
         await changes.until((count) => count !== seen, { signal });
       }
     };
@@ -78,6 +104,27 @@ export class OwnRoutes {
         (signal) => compare(before, signal),
       ], signal);
     }).catch(() => {/* This is only a diagnosis, which must not end a leadership. */});
+  }
+
+  #followSources(now: readonly Route[], ips: readonly PlacedIp[]): void {
+    const present = new Map(
+      now.map((route) => [`${route.destination} ${route.from} ${route.source}`, route]),
+    );
+    for (const [key, known] of this.#sourced) {
+      if (present.has(key) || this.#hasProgramStopped && !known.isLost) this.#sourced.delete(key);
+      else known.isLost = true;
+    }
+    for (const [key, { destination, source, details }] of present) {
+      if (!details || !ips.some(({ address }) => shortIp(address) === source)) continue;
+      const { link, words } = details;
+      // ip also takes the index of an interface.
+      const name = ips.find((ip) => ip.link.index === link)?.link.names[0] ?? `if${link}`;
+      const device = link === undefined ? "" : ` dev ${name}`;
+      this.#sourced.set(key, {
+        words: `${destination}${device}${words} src ${source}`,
+        isLost: false,
+      });
+    }
   }
 }
 
@@ -129,7 +176,7 @@ export function watchRouteChanges(listener: () => void, signal: AbortSignal): Pr
 }
 
 function decodeRoute(message: Message, byLink: ReadonlyMap<number, HostAddress[]>): Route[] {
-  const [family, length, fromLength, , shortTable, , , type] = message.header;
+  const [family, length, fromLength, , shortTable, protocol, , type] = message.header;
   const flags = message.header.readUInt32LE(8);
   const table = attributeOf(message, RTA.table)?.readUInt32LE() ?? shortTable;
   const any = { 2: "0.0.0.0", 10: "::" }[family!];
@@ -140,11 +187,22 @@ function decodeRoute(message: Message, byLink: ReadonlyMap<number, HostAddress[]
   };
   const range = `${ipOf(RTA.destination) ?? any}/${length}`;
   const index = attributeOf(message, RTA.device)?.readUInt32LE();
+  const from = fromLength ? `${ipOf(RTA.from)}/${fromLength}` : undefined;
+  const gateway = ipOf(RTA.gateway);
+  const metric = attributeOf(message, RTA.metric)?.readUInt32LE();
+  const words = [
+    from && ` from ${from}`,
+    gateway && ` via ${gateway}${flags & RTNH_F_ONLINK ? " onlink" : ""}`,
+    metric && ` metric ${metric}`,
+  ].filter(Boolean).join("");
   return [{
     destination: table === RT.mainTable ? range : `${range} table ${table}`,
     source: ipOf(RTA.source),
-    from: fromLength ? `${ipOf(RTA.from)}/${fromLength}` : undefined,
-    gateway: flags & RTNH_F_ONLINK ? undefined : ipOf(RTA.gateway),
+    from,
+    gateway: flags & RTNH_F_ONLINK ? undefined : gateway,
+    details: protocol === RT.boot || protocol === RTPROT_STATIC
+      ? { link: index, words }
+      : undefined,
     linkAddresses: isIPv6(any) ? [] : byLink.get(index ?? 0)?.map(({ address }) => address) ?? [],
   }];
 }

@@ -139,6 +139,16 @@ export class VirtualIps implements AsyncDisposable {
     return this.#holding?.routes.endangered ?? [];
   }
 
+  /** The routes from one of the addresses that this leader has lost, as `ip route` takes them. */
+  get lostRoutes(): readonly string[] {
+    return this.#holding?.routes.lost ?? [];
+  }
+
+  /** A program that stops may remove its routes. */
+  noteProgram(isRunning: boolean): void {
+    this.#holding?.routes.noteProgram(isRunning);
+  }
+
   /** Follows the network, so that a leader adapts, and a standby knows its problems before a failover. */
   async watch(signal: AbortSignal): Promise<void> {
     this.#isWatching = true;

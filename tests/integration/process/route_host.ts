@@ -63,7 +63,25 @@ ip("route replace fd00::/64 dev eth0 src fd00::9 metric 256");
 ip("route delete 10.3.0.0/16");
 await expect([]);
 
+// As a network manager does. The kernel deletes the IPv4 routes from that address.
+const fromAddress = async (): Promise<number> =>
+  (await readRoutes()).filter(({ source }) => source === "10.0.0.9").length;
+const expectLost = (count: number) => until(() => routes.lost.length, (found) => found === count);
+const flap = (): void =>
+  ip("address delete 10.0.0.9/32 dev eth0\naddress add 10.0.0.9/32 dev eth0");
+// An endangered route shows that the watch has seen the others.
+ip("route replace 10.4.0.0/16 dev eth1");
+await expect(["10.4.0.0/16"]);
+flap();
+await until(() => routes.lost.join(), (found) => found.includes("0.0.0.0/0 dev eth0 via"));
+ip(routes.lost.map((route) => `route prepend ${route}`).join("\n"));
+await expectLost(0);
+assert.ok(await fromAddress() >= 2);
+
+// A program that stops removes its routes.
+routes.noteProgram(false);
 ip(commandsIn("virtual-ip.md", /^ExecStop=ip (.*)/gm));
+routes.noteProgram(true);
 ip(commandsIn("virtual-ip.md", /`ip -6 (route flush.*?)`/g), "-6");
 assert.equal((await readRoutes()).filter(({ destination }) => destination === "::/0").length, 1);
 ip(`route replace 10.0.0.0/24 dev eth0 src 10.0.0.9
@@ -82,6 +100,7 @@ const lost = [
   "fd04::/64",
 ];
 await expect(lost);
+assert.deepEqual(routes.lost, []);
 ip("route append default via 10.0.0.254");
 await expect(lost.slice(1));
 ended.abort();

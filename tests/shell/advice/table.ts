@@ -54,7 +54,7 @@ export const TABLE: Table = {
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-delayed workers-rejected
     wrong-storage zookeeper-mismatch zookeeper-refuses zookeeper-unreachable
     service-down validation-failing
-    ocf-probe-failed routes-endangered
+    ocf-probe-failed routes-endangered routes-lost port-closed host-name
     drbd-blocked drbd-degraded drbd-differs drbd-split-brain drbd-unsafe drbd-unused
     cleanup-unfinished fence-doubt lease-pending
     port-taken-on-standby unit-changing unit-empty unit-escaped unit-unsafe

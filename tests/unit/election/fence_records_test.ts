@@ -29,6 +29,15 @@ Deno.test("the stored forms of wrong devices and power-offs open completely", ()
   assert.equal(textOf(encodeClaim(decodeClaim(bytesOf(STORED.claim)))), STORED.claim);
 });
 
+Deno.test("the power-offs and claims of 0.8.0 open completely", () => {
+  const list =
+    '{"format":1,"entries":[{"bootId":"b","startId":"71","participant":"a:8081","memberId":"h/p","device":"d1","agent":"g","machine":"m","zxid":"4294967299","wasOn":true,"result":"off"}]}';
+  const claim = '{"format":1,"participant":"a:8081","memberId":"h/p","bootId":"b","startId":"71"}';
+  const offs = powerOffList(PLACE, OPEN_ACL);
+  assert.equal(textOf(offs.encode(offs.decode(bytesOf(list)))), list);
+  assert.equal(textOf(encodeClaim(decodeClaim(bytesOf(claim)))), claim);
+});
+
 Deno.test("an unreadable list of power-offs proves nothing", () => {
   for (const text of ["", "[]", "{", '{"entries":1}', '{"entries":[{"result":"off"},null]}']) {
     assert.deepEqual(powerOffList(PLACE, OPEN_ACL).decode(bytesOf(text)), []);

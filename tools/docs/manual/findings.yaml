@@ -193,6 +193,13 @@ Program and addresses:
       Add the host's own routes again with `ip route append`. Then replace what has changed them,
       such as the agent `IPsrcaddr`, with the unit for a
       [source address](virtual-ip.md#source-address).
+  routes-lost:
+    meaning: >-
+      The leader had routes with a virtual IP address as their [source](virtual-ip.md#source-address),
+      and they have gone while the program ran. The kernel deletes them when a network manager
+      removes that address for a moment.
+    remedy: >-
+      Run the commands in the advice, or switch over.
   virtual-ip-conflict:
     meaning: >-
       Another machine answers for a virtual IP address of the leader, so clients may reach the wrong
@@ -785,6 +792,20 @@ Hosts:
     remedy: >-
       Test the name servers with `getent hosts NAME` on that host, or write the names into
       `/etc/hosts`.
+  host-name:
+    meaning: >-
+      A host resolves the name of a master or ZooKeeper server wrongly, or not at all. Only
+      `masterd doctor` tests that, over SSH.
+    remedy: >-
+      Correct `/etc/hosts` or the name servers on that host, as the advice says.
+  port-closed:
+    meaning: >-
+      A firewall drops or rejects new connections to a port that a failover needs. Open connections
+      continue, so nothing fails yet. Only `masterd doctor` tests that, over SSH. A firewall that
+      answers with a TCP reset looks like an open port without a listener.
+    remedy: >-
+      Open the port. Each ZooKeeper server needs both ports of its line in `conf/zoo.cfg`, although
+      only the leader listens on the first one.
   port-range-full:
     meaning: >-
       On the host of `masterd doctor`, a configured range of ports has too few free ones for the

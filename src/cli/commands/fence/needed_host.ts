@@ -2,6 +2,9 @@
 import type { ZooKeeper } from "#zookeeper";
 import { formatHost } from "../../../config/values/host_port.ts";
 import { stateOf } from "../../../diagnosis/ensemble/server_state.ts";
+import { isSameName } from "../../../diagnosis/text.ts";
+import { describeQuorumRisk, readPeerPorts } from "../../../hosts/closed_ports.ts";
+import { operationFor } from "../../host_operation.ts";
 import { findMaintenance } from "../../../election/maintenance.ts";
 import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 import { findHostName } from "../../../hosts/host_names.ts";
@@ -24,6 +27,12 @@ export async function whyNeeded(zk: ZooKeeper, request: Request): Promise<string
   }
   if (isDeciding) obstacles.push("ZooKeeper would lose its quorum");
   return obstacles.join("; ") || undefined;
+}
+
+/** --force confirms the test, so it does not override this. */
+export async function whyQuorumNeedsIt(request: Request): Promise<string | undefined> {
+  const ports = await readPeerPorts(request.configuration, operationFor(request.context, request));
+  return describeQuorumRisk(ports, ({ host }) => isSameName(formatHost(host.name), request.name));
 }
 
 async function needOf(

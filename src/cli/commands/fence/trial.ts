@@ -1,4 +1,4 @@
-/** `masterd fence test`. Only a changed boot ID proves that a device belongs to its host. */
+/** `masterd fence test`. Only a new boot, or a new start of a container, proves that a device belongs to its host. */
 import { orGone, type ZooKeeper } from "#zookeeper";
 import { recordAction } from "../../../api/access/audit_records.ts";
 import { poll } from "../../../base/async/delay.ts";
@@ -10,6 +10,8 @@ import { KEYS } from "../../../config/keys.ts";
 import { formatHost } from "../../../config/values/host_port.ts";
 import { isSameName } from "../../../diagnosis/text.ts";
 import {
+  type PowerOff,
+  powerOffList,
   withWrongDevice,
   type WrongDevice,
   wrongDeviceList,
@@ -30,7 +32,7 @@ import { deviceKey, judgeDevice } from "../../../supervisor/fencing/verdict.ts";
 import { errorMessage } from "../../errors.ts";
 import { operationFor } from "../../host_operation.ts";
 import type { Request } from "../maintenance/one_service.ts";
-import { whyNeeded } from "./needed_host.ts";
+import { whyNeeded, whyQuorumNeedsIt } from "./needed_host.ts";
 
 export interface Result {
   outcome: "done" | "refused" | "failed" | "not-completed";
@@ -60,7 +62,8 @@ export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result
   const target = await findTarget(name, configuration).catch(errorMessage);
   if (typeof target === "string") return refused(target);
   const before = await readBootIds(request);
-  const obstacle = await whyNeeded(zk, request) ?? await whyUntestable(target, before, request);
+  const obstacle = await whyNeeded(zk, request) ?? await whyQuorumNeedsIt(request) ??
+    await whyUntestable(target, before, request);
   signal.throwIfAborted();
   if (obstacle !== undefined) return refused(`${name} was not switched off: ${obstacle}`);
   if (!options.flag("force")) {
@@ -76,6 +79,15 @@ export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result
     detail: name,
     signal,
   });
+  const key = deviceKey(target.host.name, target.device);
+  // A container keeps its boot ID, so its master would find this entry again. The list of wrong devices stays.
+  const isRefutation = ({ device, result }: PowerOff): boolean =>
+    device === key && result === "refuted";
+  await powerOffList(configuration.zookeeper, request.acl).update(
+    zk,
+    (all) => all.some(isRefutation) ? all.filter((one) => !isRefutation(one)) : undefined,
+    signal,
+  );
   signal.throwIfAborted();
   printError(`switching ${name} off and on; an interruption takes effect only afterwards`);
   const cycled = await cycle(target);
@@ -86,7 +98,6 @@ export async function tryDevice(zk: ZooKeeper, request: Request): Promise<Result
   const hasBooted = (ids: readonly string[]): boolean => ids.some((id) => !before.includes(id));
   const waiting = { timeoutMs, intervalMs: 1000, signal };
   if (hasBooted(await poll(() => readBootIds(request), hasBooted, waiting))) {
-    const key = deviceKey(target.host.name, target.device);
     const isOther = ({ device }: WrongDevice): boolean => device !== key;
     await tellMasters((all) => all.every(isOther) ? undefined : all.filter(isOther), request);
     return { outcome: "done", message: `${name} has rebooted, so its fence device works` };
@@ -208,6 +219,8 @@ async function readBootIds({ name, configuration, signal }: Request): Promise<st
       .filter(({ participant }) => findMaintenance([{ name }], participant));
     return await Promise.all(own.map(({ path }) => orGone(zk.getData(path, { signal }))));
   }, signal) ?? [];
-  return nodes.map((node) => node && parseObject(node.data).bootId)
-    .filter((id) => typeof id === "string");
+  return nodes.flatMap((node) => {
+    const { bootId, startId } = node ? parseObject(node.data) : {};
+    return typeof bootId === "string" ? `${bootId} ${startId}` : [];
+  });
 }

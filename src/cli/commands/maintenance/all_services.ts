@@ -21,6 +21,7 @@ import { errorMessage } from "../../errors.ts";
 import { findServices, ledBy, type Service } from "./find_services.ts";
 import {
   audit,
+  closedPortProblem,
   enter,
   IGNORED,
   leaderText,
@@ -52,6 +53,8 @@ export async function enterAll(zk: ZooKeeper, request: Request): Promise<Result>
       message: `nothing was changed on ${name}: ${service.id}: ${claim}`,
     };
   }
+  const risk = await closedPortProblem(services[0]?.before ?? { entries: [] }, request);
+  if (risk !== undefined) return { outcome: "refused", message: `nothing was changed: ${risk}` };
   if (options.flag("force")) {
     for (const obstacle of obstacles) printError(printable(`warning: ${obstacle}`));
   } else {

@@ -24,6 +24,13 @@ import type { CommandContext } from "../../command_context.ts";
 import { FORCE_RISKS } from "../../../base/text/force_risks.ts";
 import { drbdOf } from "../../../config/sections/leader_command.ts";
 import { askStatus, followUnits } from "../../../switchover/target_check.ts";
+import {
+  describeQuorumRisk,
+  type OwnServer,
+  ownServers,
+  readPeerPorts,
+} from "../../../hosts/closed_ports.ts";
+import { operationFor } from "../../host_operation.ts";
 import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 
 const SERVER_LIMIT_MS = 3000;
@@ -158,6 +165,10 @@ async function replicaProblem(
 
 async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request): Promise<Result> {
   const { name } = request;
+  const risk = await closedPortProblem(state, request);
+  if (risk !== undefined) {
+    return { outcome: "refused", message: `${name} is not in maintenance: ${risk}` };
+  }
   const outcome = await enter(zk, state, request);
   if (outcome.kind === "refused") {
     const force =
@@ -182,6 +193,26 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
 export function leaderText({ leader, queue }: MaintenanceState): string {
   if (leader === undefined) return "there is no leader";
   return `${leader.participant} leads${queue.length > 1 ? "" : ", without a standby"}`;
+}
+
+/** The open connections hide that until the host has stopped. The maintenance of one master stops no server. */
+export async function closedPortProblem(
+  { entries }: Pick<MaintenanceState, "entries">,
+  request: Request,
+): Promise<string | undefined> {
+  const { name, configuration, context } = request;
+  const isOn = (names: { name: string }[]) => ({ host }: OwnServer): boolean =>
+    findMaintenance(names, formatHost(host.name)) !== undefined;
+  const operation = operationFor(context, request);
+  if (
+    context.options.flag("force") ||
+    !(await ownServers(configuration, operation)).some(isOn([{ name }]))
+  ) {
+    return undefined;
+  }
+  const planned = [{ name }, ...entries.filter((entry) => !isRemoval(entry))];
+  const risk = describeQuorumRisk(await readPeerPorts(configuration, operation), isOn(planned));
+  return risk && `${risk}. Open that in the firewall, or accept an outage with --force`;
 }
 
 /** Nobody may have noticed that a server is down, such as that of a witness. */

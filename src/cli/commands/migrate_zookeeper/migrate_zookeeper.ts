@@ -1,5 +1,6 @@
 import { EXIT_CONFIGURATION, EXIT_OK } from "../../../base/exit_codes.ts";
 import type { Configuration } from "../../../config/configuration.ts";
+import { findRestartRisk } from "../../../hosts/closed_ports.ts";
 import { monitorCluster, readEnsemble } from "../../../hosts/cluster_monitor.ts";
 import { numberVariable, OperationError } from "../../../hosts/errors.ts";
 import {
@@ -64,6 +65,7 @@ export async function migrateZooKeeper(
       timeoutMs,
       isForced: options.flag("force"),
       ensemble: () => readEnsemble(configuration, operation),
+      closedPortRisk: (server) => findRestartRisk(configuration, [server], operation),
       oldMasters: () => findOldMasters(configuration.zookeeper, operation.signal),
     });
     return EXIT_OK;

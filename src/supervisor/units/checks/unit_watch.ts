@@ -11,14 +11,16 @@ import { type Holdings, holdsNothing } from "../../holdings.ts";
 import { withoutComments } from "../../launch/shell.ts";
 import type { Obstacle } from "../../program.ts";
 import { isProtected, membersWithDropIn, protectionText, UNIT_DIRECTORY } from "../drop_in.ts";
+import type { DiskHolders } from "../disk_holders.ts";
 import type { HostUnits } from "../host_units.ts";
 import { QUERY_TIMEOUT_MS } from "../jobs.ts";
-import { isDiskCheck, isListed, whyNeedsCleanup } from "../members.ts";
+import { isDiskCheck, isListed, type Member, whyNeedsCleanup } from "../members.ts";
 import { ResourceWatch } from "../ocf/resource_watch.ts";
 import { namedUnits, unitCondition } from "../systemctl.ts";
 import type { StartedUnit } from "../unit_monitor.ts";
 import { isOcfUnit, isStandIn, shownName, typeOf } from "../unit_name.ts";
 import type { UnitProblem } from "../unit_status.ts";
+import { isSharedDisk, readUuid } from "../unlisted_disks.ts";
 import { readUnitFacts } from "./facts.ts";
 import { findOccupiedPath, mountsWithoutProvider } from "./mount_checks.ts";
 import { type UnitPlan, unitRefusals } from "./refusals.ts";
@@ -28,6 +30,8 @@ export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "drbd" | "sav
   hasBeforeStart?: boolean;
   /** Set if the times count on units that a kill ends: what another unit costs, and the remedy. */
   wholeReserveText?: string;
+  /** Absent if there are no other masters to ask. */
+  diskHolders?: DiskHolders;
 }
 
 /** Outlasts a slow reload of systemd. */
@@ -42,6 +46,8 @@ export class UnitWatch {
   readonly #options: WatchedSetup & { holdings: () => Holdings };
   readonly #resources: ResourceWatch;
   #review: { version: string; at: number; problems: UnitProblem[] } | undefined;
+  /** The UUIDs of unlisted disks are read again after each review. */
+  #comparedReview: unknown;
   /** The mounts whose device must exist on a standby, too. */
   #needingDevice: readonly string[] = [];
   #wrongMounts: UnitProblem[] = [];
@@ -138,6 +144,7 @@ export class UnitWatch {
     // A disk that hangs must not hide the other results.
     await abandonAfter((signal) => this.#resources.check(signal), limit)
       .catch(() => signal.throwIfAborted());
+    await this.#compareUnlistedDisks(signal);
     if (reason) return { reason, advice: "Run `masterd install-units`" };
     const { listed, units } = this.#host;
     this.#active = {
@@ -180,6 +187,32 @@ export class UnitWatch {
     }
   }
 
+  /** Only the other masters can tell a shared disk from one that each host has for itself. */
+  async #compareUnlistedDisks(signal: AbortSignal): Promise<void> {
+    const host = this.#host;
+    const disks = (): Member[] => host.members.filter(({ unlisted }) => unlisted);
+    if (disks().length === 0) return;
+    // A disk or a master that hangs changes nothing.
+    const limited = <T>(ask: (signal: AbortSignal) => Promise<T>): Promise<T | undefined> =>
+      abandonAfter(ask, { act: "Comparing the disks", timeoutMs: QUERY_TIMEOUT_MS, signal })
+        .catch(() => void signal.throwIfAborted());
+    const isReviewed = this.#comparedReview !== this.#review;
+    this.#comparedReview = this.#review;
+    for (const member of disks().filter(({ unlisted }) => isReviewed || !unlisted!.uuid)) {
+      const uuid = await limited((signal) => readUuid(member.disk!, host, signal));
+      if (uuid && uuid !== member.unlisted!.uuid) host.noteUnlisted(member, { uuid });
+    }
+    const others = await limited(async (signal) =>
+      await this.#options.diskHolders?.unlistedOfOthers(signal)
+    );
+    for (const member of disks()) {
+      host.noteUnlisted(member, {
+        ...member.unlisted,
+        isShared: isSharedDisk(member, others ?? []),
+      });
+    }
+  }
+
   /** One unit is enough, because the remedy is the same for all. A missing drop-in file has its own remedy. */
   #reserveProblems(): UnitProblem[] {
     const { wholeReserveText } = this.#options;
@@ -206,7 +239,9 @@ export class UnitWatch {
         unit,
         detail: `needs ${source}, which does not exist`,
       }));
-    return [...stalls, ...missing];
+    const strays = this.#host.strayDisks.filter(({ unit }) => this.#host.member(unit).unlisted)
+      .map(({ unit }): UnitProblem => ({ kind: "stray", unit, detail: "is a shared disk" }));
+    return [...stalls, ...missing, ...strays];
   }
 
   async #findOccupiedPath(signal: AbortSignal): ReturnType<typeof findOccupiedPath> {
@@ -217,7 +252,7 @@ export class UnitWatch {
 
   /** A mount from before this term has cached what another leader has changed since, and would write that back. */
   #strayDisk(): string | undefined {
-    const [disk] = holdsNothing(this.#options.holdings()) ? this.#host.heldDisks : [];
+    const [disk] = holdsNothing(this.#options.holdings()) ? this.#host.strayDisks : [];
     return disk &&
       `the disk of ${disk.unit} was mounted without masterd; run umount --all-targets ${disk.device} on that host`;
   }
@@ -230,7 +265,7 @@ export class UnitWatch {
     }
     const suspects = await host.system.protectedUnits();
     await host.survey({ suspects, signal });
-    host.gates.writeMembers(host.members);
+    host.record();
     const unprotected = host.listed.find((name) => !suspects.includes(name));
     return unprotected && `${unprotected} lacks the drop-in file of masterd`;
   }
@@ -262,6 +297,13 @@ export class UnitWatch {
     }
     this.#needingDevice = drbd || hasBeforeStart ? [] : mountsWithoutProvider(listed, facts);
     this.#review = { version, at, problems };
+    this.#host.unlistedDisks.reset(
+      new Map(
+        listed.toReversed().flatMap((anchor) =>
+          namedUnits(facts.units.get(anchor)?.NoAutoMounts).map((name) => [name, anchor] as const)
+        ),
+      ),
+    );
   }
 
   /** A text that changes with the definition of the members. */

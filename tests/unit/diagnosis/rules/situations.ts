@@ -721,6 +721,26 @@ export const SITUATIONS: readonly [
     /leaves b, that host will have no route to 0\.0\.0\.0\/0 and 10\.0\.0\.0\/24, because/,
   ],
   [
+    "routes-lost",
+    withStandby({ status: { lostRoutes: ["0.0.0.0/0 dev eth0 via 10.0.0.254 src 10.0.0.9"] } }),
+    /^b has lost routes from the virtual IP address, so its connections to 0\.0\.0\.0\/0 have/,
+  ],
+  [
+    "port-closed",
+    {
+      closedPorts: [
+        { from: "a", to: "c", port: 2888, use: "servers" },
+        { from: "b", to: "c", port: 2888, use: "servers" },
+      ],
+    },
+    /no quorum after the loss of a server: a and b cannot connect to TCP port 2888 of c$/,
+  ],
+  [
+    "host-name",
+    { nameProblems: [{ host: "b", fact: "c does not resolve", advice: "add it to /etc/hosts" }] },
+    /does not find the other hosts: on b, c does not resolve$/,
+  ],
+  [
     "masters-busy",
     withStandby({ role: "stopping" }),
     /^b:8081 is stopping$/,

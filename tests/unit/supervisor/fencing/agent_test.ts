@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { type FenceDevice, openDevice } from "../../../../src/supervisor/fencing/agent.ts";
 import { callTimeoutMs, patientLimits } from "../../../../src/supervisor/fencing/agent_limits.ts";
+import { identifyAgent } from "../../../../src/supervisor/fencing/agent_metadata.ts";
 import { parseOptions } from "../../../../src/supervisor/fencing/agent_options.ts";
 import { maskSecrets } from "../../../../src/supervisor/fencing/agent_output.ts";
 import { withConfDir } from "../../../support/conf_dir.ts";
@@ -158,3 +159,16 @@ Deno.test("callTimeoutMs() leaves room for the limits in the file, but not for a
   assert.equal(secondsWith("shell_timeout=200", "status"), 210);
   assert.equal(secondsWith("power_timeout=soon", "status", true), 300);
 });
+
+Deno.test("a placeholder with the name of a real agent is another agent", () =>
+  withConfDir({}, async (confDir) => {
+    const copyOf = async (directory: string, text: string): Promise<string> => {
+      await Deno.mkdir(`${confDir}/${directory}`);
+      await Deno.writeTextFile(`${confDir}/${directory}/true`, text, { mode: 0o755 });
+      return await identifyAgent(`${confDir}/${directory}/true`);
+    };
+    assert.equal(await identifyAgent("true"), await identifyAgent("/bin/true"));
+    assert.equal(await copyOf("a", "exit 0"), await copyOf("b", "exit 0"));
+    const others = [await identifyAgent("true"), await copyOf("c", "1"), await copyOf("d", "2")];
+    assert.equal(new Set(others).size, 3);
+  }));

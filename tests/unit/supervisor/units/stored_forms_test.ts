@@ -31,6 +31,20 @@ Deno.test("the members file of 0.5.0 applies to its own list only", async () => 
   assert.equal(await run.read(name), MEMBERS);
 });
 
+Deno.test("the members file of 0.8.0 keeps unlisted disks apart from the members", async () => {
+  const text =
+    '{"listed":["a.service"],"members":[{"name":"a.service","kind":"daemon","anchor":"a.service"}],' +
+    '"unlistedDisks":[{"name":"srv.mount","kind":"mount","anchor":"a.service","disk":"/dev/sdb",' +
+    '"unlisted":{"uuid":"u","isShared":true}}],"otherMounts":["var.mount"]}';
+  await using run = await TestDirectory.create({ "a.service.members": text });
+  const gates = new Gates(["a.service"], { runDirectory: run.path() });
+  const [members, others] = [gates.readMembers()!, gates.readOtherMounts()];
+  assert.deepEqual(members.map(({ name }) => name), ["srv.mount", "a.service"]);
+  await run.write("a.service.members", "");
+  gates.writeMembers(members, others);
+  assert.equal(await run.read("a.service.members"), text);
+});
+
 Deno.test("a late daemon cannot open a removed gate, whose variables and marks remain", async () => {
   await using run = await TestDirectory.create({ "vg.service.unreleased": "" });
   const gates = new Gates(LISTED, { runDirectory: run.path() });

@@ -1,0 +1,198 @@
+/**
+ * Repeats for doctor the checks of `init` that only a host itself can make, and that a running daemon does not notice:
+ * whether it resolves the names of the others, and can open new connections to them.
+ * @module
+ */
+import { inParallel } from "../base/async/in_parallel.ts";
+import type { Configuration } from "../config/configuration.ts";
+import { parsePlace } from "../diagnosis/collect/master_snapshot.ts";
+import { modeOf } from "../diagnosis/ensemble/server_state.ts";
+import { isSilent } from "../diagnosis/rules/silent_hosts.ts";
+import {
+  actingLeader,
+  answering,
+  type ClosedPort,
+  type ClusterSnapshot,
+} from "../diagnosis/snapshot.ts";
+import { isSameName } from "../diagnosis/text.ts";
+import { findMaintenance } from "../election/maintenance.ts";
+import { isLoopback } from "../net/locality.ts";
+import {
+  HOST_LIMIT_MS,
+  type OwnServer,
+  ownServers,
+  peerRoutes,
+  tryRunningRoutes,
+} from "./closed_ports.ts";
+import { configuredWorkers, distinctHosts, type Host, listedMasters } from "./host.ts";
+import type { Connection, Route } from "./init/connections.ts";
+import { addressesOf, checkNames, type InspectedHost } from "./init/host_checks.ts";
+import { readHostFacts } from "./init/host_facts.ts";
+import { servicePortOf } from "./init/host_needs.ts";
+import type { Operation } from "./installation.ts";
+
+export interface RepeatedChecks extends Pick<ClusterSnapshot, "closedPorts" | "nameProblems"> {
+  /** Why a ZooKeeper server could not lead. */
+  serverProblems: string[];
+  /** The hosts that run, but could not be asked, with the reason. */
+  unchecked: Map<string, string>;
+}
+
+/** The daemons that the checks concern. */
+interface Layout {
+  masters: readonly Host[];
+  servers: readonly OwnServer[];
+  workers: readonly Host[];
+}
+
+type Need = Route & Pick<ClosedPort, "use">;
+
+/** Flink's masters have other ports, so `hasOwnMasters` is false for them. */
+export async function repeatHostChecks(
+  snapshot: ClusterSnapshot,
+  { configuration, hasOwnMasters, ...operation }: Omit<Operation, "output"> & {
+    configuration: Configuration;
+    hasOwnMasters: boolean;
+  },
+): Promise<RepeatedChecks> {
+  const { ssh, signal, installation: { homeDir } } = operation;
+  const result: RepeatedChecks = { serverProblems: [], unchecked: new Map() };
+  if (snapshot.mode !== "zookeeper") return result;
+  // Other checks report invalid lists.
+  const layout: Layout = {
+    masters: (await listedMasters(configuration).catch(() => [])).map(({ host }) => host),
+    servers: await ownServers(configuration, operation),
+    workers: (await configuredWorkers(configuration).catch(() => [])).map(({ host }) => host),
+  };
+  const hosts = distinctHosts([...layout.masters, ...layout.servers.map(({ host }) => host)]);
+  if (hosts.length < 2) return result;
+  const found = new Map<Host, InspectedHost>();
+  await inParallel(hosts.filter((host) => isUp(host, snapshot)), ssh.parallel, async (host) => {
+    const names = namesFor(host, { layout, configuration });
+    const needs = { host, homeDir, names, ports: [], directories: [], programs: [] };
+    const facts = await readHostFacts(needs, { ssh: { ...ssh, timeoutMs: HOST_LIMIT_MS }, signal })
+      .catch(({ message: reason }) => (signal.throwIfAborted(), { reason: `${reason}` }));
+    if ("reason" in facts) result.unchecked.set(host.name, facts.reason);
+    else found.set(host, { ...needs, ...facts });
+  });
+  const inspected = hosts.flatMap((host) => found.get(host) ?? []);
+  const nameProblems = inspected.flatMap((viewer) =>
+    checkNames(viewer, inspected).filter(({ name, severity }) =>
+      name === "host-name" && severity === "critical"
+    )
+      .map(({ sentence, advice }) => ({ host: viewer.host.name, fact: sentence, advice: advice! }))
+      .toArray()
+  );
+  // A wrong name would look like a firewall.
+  const needs = inspected.filter(({ host }) => !nameProblems.some((one) => one.host === host.name))
+    .flatMap((from) => needsOf(from, { snapshot, layout, configuration, hasOwnMasters }));
+  const isTaken = ({ use, to, port, result }: Need & Connection): boolean =>
+    use === "servers" && result === "open" &&
+    layout.servers.some((one) => one.host === to && one.peerPort === port) &&
+    modeAt(to!, snapshot) === "follower";
+  const connections = await tryRunningRoutes(needs, { isSuspect: isTaken, ssh, signal });
+  // Otherwise ZooKeeper has elected another leader meanwhile.
+  const hasLeader = connections.some((one) =>
+    one.result === "open" && modeAt(one.to, snapshot) === "leader" &&
+    layout.servers.some(({ host, peerPort }) => host === one.to && peerPort === one.port)
+  );
+  const taken = connections.filter((one) => hasLeader && isTaken(one)).map(({ name, port }) =>
+    `another program listens on port ${port}, which its server needs to lead (on ${name})`
+  );
+  return {
+    ...result,
+    nameProblems,
+    closedPorts: closedPorts(connections, snapshot),
+    serverProblems: [...new Set(taken)],
+  };
+}
+
+/** A host that is down or in maintenance has its own finding, which must not wait for SSH. */
+function isUp({ name }: Host, { masters, servers = [], election }: ClusterSnapshot): boolean {
+  const replies = [
+    ...masters.filter(({ host }) => isSameName(host, name)).map(({ answer }) => answer),
+    ...servers.filter((server) => isSameName(parsePlace(server.name).host, name)).map(({ state }) =>
+      state
+    ),
+  ];
+  return !findMaintenance(election.maintenance, name) && replies.some((reply) => !isSilent(reply));
+}
+
+function modeAt(
+  host: Host | undefined,
+  { servers = [] }: ClusterSnapshot,
+): ReturnType<typeof modeOf> {
+  const server = servers.find(({ name }) => host && isSameName(parsePlace(name).host, host.name));
+  return server && modeOf(server);
+}
+
+function namesFor(
+  { key }: Host,
+  { layout: { masters, servers }, configuration }: { layout: Layout; configuration: Configuration },
+): string[] {
+  const names = [
+    ...masters.some((host) => host.key === key)
+      ? [
+        ...masters.map(({ name }) => name),
+        ...configuration.zookeeper.servers.map(({ host }) => host),
+      ]
+      : [],
+    ...servers.some(({ host }) => host.key === key) ? servers.map(({ host }) => host.name) : [],
+  ];
+  return [...new Set(names)].filter((name) => !isLoopback(name));
+}
+
+/** The connections to daemons that run, which this host must be able to open after a failover. */
+function needsOf(
+  viewer: InspectedHost,
+  { snapshot, layout, configuration, hasOwnMasters }: {
+    snapshot: ClusterSnapshot;
+    layout: Layout;
+    configuration: Configuration;
+    hasOwnMasters: boolean;
+  },
+): Need[] {
+  const { host: from } = viewer;
+  const isHere = ({ key }: Host): boolean => key === from.key;
+  const need = (use: Need["use"], name: string, port: number | undefined): Need[] => {
+    const addresses = addressesOf(name, viewer);
+    const isOther = !isLoopback(name) &&
+      !addresses.some((one) => isLoopback(one) || viewer.addresses.includes(one));
+    return port && isOther
+      ? [{ use, from, name, port, addresses: addresses.length > 0 ? addresses : [name] }]
+      : [];
+  };
+  const serving = layout.servers.filter(({ host }) =>
+    isUp(host, snapshot) && modeAt(host, snapshot)
+  );
+  const masters = hasOwnMasters
+    ? answering(snapshot).filter(({ name, isListed }) =>
+      isListed && !findMaintenance(snapshot.election.maintenance, name)
+    )
+    : [];
+  const isMaster = layout.masters.some(isHere);
+  return [
+    ...peerRoutes(layout.servers.filter(({ host }) => isHere(host)), serving)
+      .map((route): Need => ({ ...route, use: "servers" })),
+    ...(isMaster ? snapshot.servers ?? [] : []).filter(modeOf).map(({ name }) => parsePlace(name))
+      .flatMap(({ host, port }) => need("zookeeper", host, port)),
+    ...masters.flatMap(({ host, port, status }) => [
+      // Behind a proxy, the masters call each other at another address.
+      ...isMaster && !configuration.http.publicUrl ? need("masters", host, port) : [],
+      ...layout.workers.some(isHere) ? need("workers", host, status.node.rpcPort ?? undefined) : [],
+      ...need("clients", host, servicePortOf(configuration)),
+    ]),
+  ];
+}
+
+/** A firewall may admit only the real clients, so their port counts only where it differs from the leader's. */
+function closedPorts(all: readonly (Need & Connection)[], snapshot: ClusterSnapshot): ClosedPort[] {
+  const leader = actingLeader(snapshot)?.host;
+  const isOpenAt = (host: string | undefined): boolean =>
+    all.some(({ use, name, result }) =>
+      use === "clients" && name === host && ["open", "refused"].includes(result)
+    );
+  return all.filter(({ use, name, result }) =>
+    result === "blocked" && (use !== "clients" || isOpenAt(leader) && !isOpenAt(name))
+  ).map(({ use, from, name, port }) => ({ use, from: from.name, to: name, port }));
+}

@@ -1,0 +1,74 @@
+# shellcheck shell=bash disable=SC2154
+# After the setup, a drop-in file lets a listed service pull in the disk, which is not listed.
+
+readonly LATER=/etc/systemd/system/app.service.d/later.conf
+
+# A shared disk has the same UUID on both hosts.
+later_group() { # UUID_ON_HOST2
+  local uuid=11111111-1111-4111-8111-111111111111
+  cluster --unit=app --ready http://localhost:7000/
+  /sbin/e2fsck -fp "${disks[1]}" >/dev/null && /sbin/tune2fs -U "${uuid}" "${disks[1]}" >/dev/null
+  /sbin/e2fsck -fp "${disks[2]}" >/dev/null && /sbin/tune2fs -U "${1:-${uuid}}" "${disks[2]}" >/dev/null
+  on_both "printf '[Unit]\nRequiresMountsFor=/srv/data\n' >${LATER} && systemctl daemon-reload"
+  wait_for 90 knows_disk 1
+  wait_for 90 knows_disk 2
+  says 'unit-unsafe.*srv-data.mount' ./masterd doctor --json
+  run ./masterd program restart
+  wait_for 75 is_served_by 1
+  has_disk 1
+}
+
+knows_disk() { grep -qs '"isShared"' "/proc/$(pgrep --parent "$(<"${hosts_dir}/$1/pid")")"/root/run/masterd-units/*.members; } # N
+
+end_later_group() {
+  on_both "rm ${LATER} && systemctl daemon-reload"
+  run ./masterd program restart
+  on_both systemctl stop srv-data.mount
+}
+
+case_later_disk() {
+  local n
+  later_group
+  for n in 2 1; do
+    run ./masterd switchover
+    moves_to "${n}"
+    has_disk "${n}"
+    is_healthy
+  done
+  crash_master 1
+  moves_to 2
+  has_disk 2
+  is_healthy
+  end_later_group
+}
+
+case_busy_later_disk() {
+  later_group
+  start_stranger /srv/data
+  not run ./masterd switchover
+  said 'sleep \(PID \d+\)'
+  wait_for 75 is_served_by 1
+  is_healthy
+  crash_master 1
+  wait_for 120 says 'host1:8081 still has /dev/loop' ./masterd status
+  runs 1 stranger
+  not has_disk 2
+  on 1 systemctl stop stranger
+  wait_for 120 curl -fs --noproxy '*' -m 2 -o /dev/null "http://${ADDRESS}:7000/"
+  is_healthy
+  end_later_group
+}
+
+case_later_disk_of_each_host() {
+  later_group random
+  start_stranger /srv/data
+  was_never_doubled
+  run ./masterd switchover
+  wait_for 75 is_served_by 2
+  has_disk 1
+  is_healthy
+  on 1 systemctl stop stranger
+  end_later_group
+  moves_to 2
+  judge_from_now
+}
