@@ -17,7 +17,7 @@ run() { on "${here}" "set -e; cd ${home}; $*" &>"${OUTPUT}" || return; }
 not() { ! "$@"; }
 said() { grep -Pzq "(?m)$1" "${OUTPUT}"; }
 says() { run "${@:2}" || true; said "$1"; } # PATTERN COMMAND...
-is_well() { wait_for 240 says '^All is well' ./masterd doctor; }
+is_well() { wait_for 240 says '^ok: All is well' ./masterd doctor; }
 serves() { curl -fs --noproxy '*' -m 2 -o /dev/null "http://${ADDRESS}/"; }
 server_log_lines() { cat "${hosts_dir}"/[123]/root/opt/masterd/log/zookeeper*/*.log | wc -l; }
 
@@ -54,7 +54,7 @@ case_healthy() {
   local before
   before="$(server_log_lines)"
   ((before > 0))
-  for _ in 1 2 3; do says '^All is well' ./masterd doctor; done
+  for _ in 1 2 3; do says '^ok: All is well' ./masterd doctor; done
   not said 'run masterd doctor on'
   echo "lines in the logs of the servers: ${before} before three reports, and $(server_log_lines) after them"
   (($(server_log_lines) == before))
@@ -71,7 +71,7 @@ case_foreign_servers() {
   is_calm_during run ./masterd switchover
   find_servers
   close_ports "${second}" drop 2888
-  says '^All is well' ./masterd doctor
+  says '^ok: All is well' ./masterd doctor
   open_ports
   run './masterd stop-cluster; ./masterd remove-units'
 }
@@ -84,7 +84,7 @@ case_closed_peer_port() {
     open_ports
     close_ports "${second}" "${verdict}" 2888
     not run ./masterd doctor
-    said "^Warning: .*no quorum.*host${third}[^;]* cannot connect to TCP port 2888 of host${second}"
+    said "^warning: .*no quorum.*host${third}[^;]* cannot connect to TCP port 2888 of host${second}"
   done
   not run ./masterd maintenance on "host${first}"
   said "host${third} cannot connect to port 2888 of host${second}.*--force"

@@ -144,5 +144,6 @@ case_oom_kill_of_oneshot() {
   wait_for 60 on 1 "grep -q 'the stop of hungry.service has failed' /opt/masterd/log/*session*.log"
   not runs 2 app
   on 1 'rm /test/stop.broken; systemctl reset-failed hungry'
+  moves_to 2
   run ./masterd program start
 }
