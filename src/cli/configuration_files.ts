@@ -149,6 +149,6 @@ export function sourceFor(context: CommandContext): ConfigurationSource {
     environment: context.environment,
     dynamicProperties: context.options.list("property"),
     zookeeperNamespace: context.options.text("zookeeperNamespace"),
-    isOnlyConfigYaml: context.flink?.isOnlyConfigYaml,
+    ...context.flink?.reading,
   };
 }

@@ -36,7 +36,7 @@ export async function readConfiguration(
   const problems = new ProblemList();
   const warnings: Problem[] = [];
   const warn = (problem: Problem) => void warnings.push(problem);
-  const mainFile = await problems.attemptAsync(() => readMainFile(confDir, source));
+  const mainFile = source.mainFile ?? await problems.attemptAsync(() => readMainFile(confDir));
   mainFile?.problems.forEach((problem) => problems.add(problem));
   mainFile?.warnings.forEach(warn);
   const context = contextOf(source);

@@ -26,8 +26,8 @@ export interface ConfigurationSource {
   /** The arguments of `-D`: `key=value`. */
   readonly dynamicProperties: readonly string[];
   readonly zookeeperNamespace?: string;
-  /** Flink 2 ignores flink-conf.yaml, which its migration script leaves in place. */
-  readonly isOnlyConfigYaml?: boolean;
+  /** Replaces the reading of that file. */
+  readonly mainFile?: MainFile;
 }
 
 /** The settings and problems of the main configuration file. */
@@ -37,10 +37,13 @@ export interface MainFile extends Omit<ConfContent, "entries"> {
   readonly settings: readonly GivenSetting[];
 }
 
-/** Reads the same file as Flink: flink-conf.yaml or, if that does not exist, config.yaml. */
+/**
+ * Reads the same file as Flink: flink-conf.yaml or, if that does not exist, config.yaml. Flink 2 ignores flink-conf.yaml,
+ * which its migration script leaves in place.
+ */
 export async function readMainFile(
   confDir: string,
-  { isOnlyConfigYaml }: Pick<ConfigurationSource, "isOnlyConfigYaml"> = {},
+  { isOnlyConfigYaml }: { isOnlyConfigYaml?: boolean } = {},
 ): Promise<MainFile> {
   const flinkConf = isOnlyConfigYaml ? undefined : await findConfFile(confDir, FLINK_CONF);
   if (flinkConf !== undefined) {

@@ -20,10 +20,26 @@ import { ZOOKEEPER_WOULD_NOT_START } from "../diagnosis/rules/restart_rules.ts";
 type Daemon = { name: string; failure?: string; supervisor?: SupervisorReport };
 
 const START = "Run `masterd start-cluster`, or Flink's scripts if they started the cluster";
+const SEPARATE_CLUSTERS =
+  "If these are two clusters, run `masterd stop-cluster` in the newer one, give it its own " +
+  "high-availability.cluster-id, and start it again. Otherwise make conf/masters the same on all hosts, " +
+  "and run `masterd stop-cluster` and `masterd start-cluster`";
 const READ_LOGS = "If this lasts, read `masterd logs`";
 
 export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   ...ZOOKEEPER_RULES,
+  rule({
+    name: "merged-clusters",
+    severity: "critical",
+    when: ({ unlisted = [] }) => unlisted.find(({ leads }) => leads),
+    sentence: ({ name, isStranger }, { clusterId }) =>
+      isStranger
+        ? `The leader, ${name}, belongs to another cluster: two clusters use the id ${clusterId}`
+        : `The leader, ${name}, is not in conf/masters: two clusters use the id ${clusterId}, or ` +
+          "conf/masters is out of date",
+    advice: () => SEPARATE_CLUSTERS,
+    explains: ["unlisted-masters", "taskmanagers-missing"],
+  }),
   ...DAEMON_RULES,
   rule({
     name: "flink-stopped",
@@ -153,6 +169,18 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
       }, but the cluster has ${count}`,
     advice: () => START,
   }),
+  rule({
+    name: "unlisted-masters",
+    severity: "warning",
+    isTolerated: true,
+    when: ({ unlisted = [] }) => some(unlisted.filter(({ leads }) => !leads)),
+    sentence: (found, { clusterId }) =>
+      `The election also has JobManager ${listed(found.map(({ name }) => name))}: ` +
+      (found.every(({ isStranger }) => isStranger)
+        ? `another cluster uses the id ${clusterId}`
+        : `another cluster uses the id ${clusterId}, or conf/masters is out of date`),
+    advice: () => SEPARATE_CLUSTERS,
+  }),
   ...JOB_RULES,
   APPLICATION_WITHOUT_JOB,
   ...CHANGE_RULES,
@@ -200,10 +228,11 @@ export function diagnoseFlink(
 
 /** Whether only an operator can remove the obstacles. */
 export function needsOperator({ tlsRemedy }: FlinkSnapshot, { obstacles }: Diagnosis): boolean {
-  return obstacles.every(({ name }) =>
-    ["storage-unusable", "storage-not-shared", "recovery-failed"].includes(name) ||
-    name === "rest-unreadable" && tlsRemedy
-  );
+  return obstacles.some(({ name }) => name === "merged-clusters") ||
+    obstacles.every(({ name }) =>
+      ["storage-unusable", "storage-not-shared", "recovery-failed"].includes(name) ||
+      name === "rest-unreadable" && tlsRemedy
+    );
 }
 
 /** Without `--force`, both commands refuse to act on a leader whose jobs are unknown. */

@@ -1,5 +1,5 @@
 import { dirname } from "node:path";
-import { EXIT_NO_PROGRAM } from "../base/exit_codes.ts";
+import { EXIT_CONFIGURATION, EXIT_NO_PROGRAM } from "../base/exit_codes.ts";
 import { distinctHosts, type Host, type ServerDaemon } from "../hosts/host.ts";
 import { callHost, HostCalls, type HostCommand } from "../hosts/host_calls.ts";
 import type { Installation, Operation } from "../hosts/installation.ts";
@@ -45,7 +45,12 @@ export function flinkCommand(
     args.push(`-D and -z do not apply to ${unit}.`);
   }
   const hasUnit = unitCall("is_in_use", [unit, homeDir]);
-  const withUnit = unitCall(verb === "check" ? "require_sudo_rule" : "control_unit", args);
+  const control = unitCall(verb === "check" ? "require_sudo_rule" : "control_unit", args);
+  // The supervisor of the unit would refuse the file only after its stop.
+  const load = masterdForFlink(["flink-daemon", "own-keys", "all"], installation);
+  const withUnit = verb === "stop-all"
+    ? control
+    : `${load} >/dev/null; (($? != ${EXIT_CONFIGURATION})) || exit ${EXIT_CONFIGURATION}; ${control}`;
   return {
     host,
     precondition: UNIT_FUNCTIONS,

@@ -8,7 +8,7 @@ import { type LoadedConfiguration, readConfiguration } from "../config/read_conf
 import {
   type ConfigurationSource,
   fromDynamicProperties,
-  readMainFile,
+  type MainFile,
 } from "../config/sources.ts";
 import { loadMasters, loadWorkers } from "../config/syntax/conf_file.ts";
 import { formatHostPort, type HostPort } from "../config/values/host_port.ts";
@@ -16,13 +16,17 @@ import { isLoopback } from "../net/locality.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { findProgramProblem } from "../supervisor/launch/program_check.ts";
 import { type FlinkVersion, flinkVersion } from "./distribution.ts";
+import { readFlinkFile } from "./main_file.ts";
 
 /** A Flink distribution with its configuration. It has the same directories on all hosts. */
 export interface FlinkInstallation extends LoadedConfiguration {
   readonly homeDir: string;
   readonly confDir: string;
   readonly version: FlinkVersion;
-  readonly isOnlyConfigYaml: boolean;
+  /** Lets other code load the configuration as Flink reads it. */
+  readonly reading: Pick<ConfigurationSource, "mainFile" | "environment">;
+  /** The lines of the main file with which no daemon may start. Running ones can still be shown and stopped. */
+  readonly refusals: readonly Problem[];
   readonly environment: Environment;
   /** All settings as text, including those that only Flink knows. */
   readonly values: ReadonlyMap<string, string>;
@@ -47,18 +51,33 @@ const OTHER_SERVICES = /^(?:kubernetes|[\w$]+(?:\.[\w$]+)+)$/i;
 export async function loadFlink(source: ConfigurationSource): Promise<FlinkInstallation> {
   const { homeDir, confDir, dynamicProperties, zookeeperNamespace } = source;
   const version = flinkVersion(homeDir);
-  const isOnlyConfigYaml = version[0] >= 2;
-  const { problems, ...loaded } = await readConfiguration({ ...source, isOnlyConfigYaml });
-  const relevant = problems.filter(({ key }) => key === undefined || USED_KEY.test(key));
-  if (relevant.length > 0) throw new ConfigError(relevant);
-  const { file, settings } = await readMainFile(confDir, { isOnlyConfigYaml });
   const properties = [
     ...dynamicProperties,
     ...zookeeperNamespace === undefined ? [] : [`${KEYS.clusterId.name}=${zookeeperNamespace}`],
   ];
-  const given = [...settings, ...fromDynamicProperties(properties, new ProblemList())];
-  const values = new Map(given.map(({ key, value }) => [key, value]));
-  requireHighAvailability(loaded, { values, file });
+  const { own, effective, refusals, surprises } = await readFlinkFile(confDir, version);
+  const { file } = own;
+  // Flink's daemons do not read these.
+  const environment = { ...source.environment, HIGH_AVAILABILITY: "", CONTAINER_ID: "" };
+  const resolve = async (mainFile: MainFile) => {
+    const reading = { mainFile, environment };
+    const { problems: all, ...loaded } = await readConfiguration({ ...source, ...reading });
+    const given = [...mainFile.settings, ...fromDynamicProperties(properties, new ProblemList())];
+    const values = new Map(given.map(({ key, value }) => [key, value]));
+    const relevant = all.filter(({ key }) => key === undefined || USED_KEY.test(key));
+    const problems = relevant.length > 0 ? relevant : modeProblems(loaded, { values, file });
+    return { loaded, given, values, problems, reading };
+  };
+  const asFlink = await resolve(effective);
+  // Daemons can run from before the change of the file.
+  const { loaded, given, values, problems, reading } = asFlink.problems.length > 0
+    ? await resolve(own)
+    : asFlink;
+  const allRefusals = [
+    ...refusals,
+    ...asFlink.problems.filter(({ line }) => !line || !refusals.some((one) => one.line === line)),
+  ];
+  if (problems.length > 0) throw new ConfigError(effective === own ? problems : allRefusals);
   const { configuration, places } = loaded;
   const { env } = configuration;
   // The log directory is the only one of a distribution that is certain to be writable.
@@ -71,13 +90,17 @@ export async function loadFlink(source: ConfigurationSource): Promise<FlinkInsta
     ...loaded,
     configuration: { ...configuration, env: { ...env, pidDir } },
     warnings: [
-      ...loaded.warnings.filter(({ key }) => key?.startsWith("masterd.")),
+      ...surprises,
+      ...loaded.warnings.filter(({ key }) =>
+        key?.startsWith("masterd.") || key === KEYS.clusterId.name
+      ),
       ...isDistributed ? loopbackWarnings(values, file) : [],
     ],
     homeDir,
     confDir,
     version,
-    isOnlyConfigYaml,
+    reading,
+    refusals: allRefusals,
     environment: source.environment,
     values,
     valuePlaces: new Map(given.map(({ key, place }) => [key, place])),
@@ -85,6 +108,11 @@ export async function loadFlink(source: ConfigurationSource): Promise<FlinkInsta
     jobManagers,
     workerHosts,
   };
+}
+
+/** Call this before a daemon is started, or stopped for a restart. */
+export function requireUsableFile({ refusals }: FlinkInstallation): void {
+  if (refusals.length > 0) throw new ConfigError(refusals);
 }
 
 /** Throws unless this host has the Java that Flink's scripts would choose. */
@@ -104,11 +132,11 @@ export async function requireJava(
   );
 }
 
-function requireHighAvailability(
+function modeProblems(
   { configuration, places }: LoadedConfiguration,
   { values, file }: { values: ReadonlyMap<string, string>; file: string },
-): void {
-  if (configuration.highAvailability.mode.kind === "zookeeper") return;
+): Problem[] {
+  if (configuration.highAvailability.mode.kind === "zookeeper") return [];
   const { name, oldNames = [] } = KEYS.highAvailability;
   const mode = [MODE_KEY, name, ...oldNames].map((key) => values.get(key)?.trim()).find(Boolean);
   const missing = [KEYS.quorum, KEYS.storageDir].map(({ name }) => name)
@@ -117,12 +145,12 @@ function requireHighAvailability(
     ? `masterd reads the leader and the jobs from the nodes of Flink's own ZooKeeper services, ` +
       `and cannot follow the election of ${mode.includes(".") ? `the factory class ${mode}` : mode}`
     : "masterd needs Flink's high availability";
-  throw new ConfigError([{
+  return [{
     ...places.get(name) ?? { file },
     key: MODE_KEY,
     message: `must be zookeeper, because ${reason}` +
       (missing.length > 0 ? `; also set ${listed(missing)}` : ""),
-  }]);
+  }];
 }
 
 async function loadJobManagers(

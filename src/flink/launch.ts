@@ -11,6 +11,7 @@ import { APPLICATION_DAEMON, FLINK_DAEMONS, SUPERVISED_IDENT } from "./distribut
 import type { FlinkInstallation } from "./installation.ts";
 import script from "./launch.sh" with { type: "text" };
 import { changesZooKeeperSettings, leaseMsOf, silenceLimitMs } from "./lease_terms.ts";
+import { fileTag } from "./origin.ts";
 import { addedSettings, bindsToNuma, javaProperty, usesRelay } from "./settings.ts";
 
 const REMOVE_TIMEOUT_MS = 10_000;
@@ -44,12 +45,12 @@ export class Launch {
   ) {
     const { kind, instance } = daemon;
     const { logDir, pidDir } = flink.configuration.env;
-    const hostname = Deno.hostname();
+    const [hostname, tag] = [Deno.hostname(), fileTag(flink)];
     this.#daemon = daemon;
     this.#flink = flink;
-    this.#ident = `${SUPERVISED_IDENT}-${instanceName(daemonName(daemon))}`;
+    this.#ident = `${SUPERVISED_IDENT}-${instanceName(daemonName(daemon))}${tag}`;
     this.#prefix = `masterd-${kind}-${shortHash(`${hostname}\n${sessionFile}`)}-`;
-    this.outputFile = join(logDir, `masterd-${kind}-${hostname}-${instance}-command.log`);
+    this.outputFile = join(logDir, `masterd-${kind}-${hostname}-${instance}${tag}-command.log`);
     this.leaseMs = kind === "jobmanager" ? leaseMsOf(flink) : undefined;
     this.#silenceLimitMs = silenceLimitMs(kind, flink);
     this.usesRelay = kind === "jobmanager" ? usesRelay(flink) : this.#silenceLimitMs !== undefined;

@@ -11,7 +11,8 @@ import { ownProgram } from "../os/own_program.ts";
 import { currentUser } from "../os/user_name.ts";
 import { configuredDaemons, type FlinkDaemon } from "./daemon.ts";
 import { FLINK_DAEMONS } from "./distribution.ts";
-import { type FlinkInstallation, requireJava } from "./installation.ts";
+import { type FlinkInstallation, requireJava, requireUsableFile } from "./installation.ts";
+import { fileTag } from "./origin.ts";
 import { findDaemonsElsewhere, optionsFor, runsElsewhere } from "./other_directories.ts";
 import { findJvms, isSupervised, stopWithFlinkScript } from "./processes.ts";
 
@@ -34,6 +35,7 @@ export async function controlLocally(
     await stopAll(daemon, options);
     return 0;
   }
+  requireUsableFile(flink);
   const settings = await settingsFor(daemon, options);
   const name = `${daemon.instance}`;
   const { supervised = [], others = [] } = Object.groupBy(
@@ -154,6 +156,7 @@ async function settingsFor(
     isUnwatched: true,
     ident: environment.FLINK_IDENT_STRING || await currentUser() || `${Deno.uid()}`,
     hostname: Deno.hostname(),
+    logTag: fileTag(flink),
     host: host.name,
     environment: { ...environment, MASTERD_DAEMON_OF_CLUSTER: "yes" },
     timeouts: readTimeouts(environment),

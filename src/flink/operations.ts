@@ -1,6 +1,7 @@
 import { formatProblem } from "../base/config_error.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../base/exit_codes.ts";
-import { counted, duration } from "../base/text/phrases.ts";
+import { counted, duration, listed as listedNames } from "../base/text/phrases.ts";
+import { KEYS } from "../config/keys.ts";
 import { failureText, isSameName } from "../diagnosis/text.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { distinctHosts, localHost, type ServerDaemon } from "../hosts/host.ts";
@@ -192,8 +193,9 @@ export class FlinkOperations {
 
   /** The hosts cannot recognize a daemon whose directory was deleted, or that another tool has started. */
   async #confirmStop(): Promise<number> {
-    const { jobManagers, candidates } = await this.#options.cluster.collect();
-    const running = jobManagers.find(takesPart);
+    const snapshot = await this.#options.cluster.collect();
+    const { candidates } = snapshot;
+    const running = withoutStrangers(snapshot).find(takesPart);
     if (running === undefined || candidates === 0) return EXIT_OK;
     throw new OperationError(
       `JobManager ${running.name} is still in the election, but does not run from this installation. ` +
@@ -265,7 +267,13 @@ export class FlinkOperations {
           .map((host) => ({ kind, host, instance: 0 }))
       );
     }
-    const running = reports.filter(({ kind }) => kind === (only ?? kind));
+    if (reports.strangers.length > 0) {
+      const names = listedNames(reports.strangers.map(({ name }) => name).sort());
+      output.printError(
+        `masterd: warning: not stopping ${names} of another cluster, which has the same ${KEYS.clusterId.name}`,
+      );
+    }
+    const running = reports.own.filter(({ kind }) => kind === (only ?? kind));
     const found = await unlistedDaemons(running, { listed, confDir: cluster.flink.confDir });
     for (const daemon of found) {
       output.print(`Also stopping ${daemonName(daemon)}, which conf no longer lists.`);
@@ -286,13 +294,14 @@ export class FlinkOperations {
       ({ host }) => host.key === leaderHost?.key ? "leaders" : "standbys",
     );
     for (const group of [standbys, leaders]) await this.#call("stop-all", group, calls);
-    const { jobManagers, candidates, election, jobs } = await cluster.collect();
+    const after = await cluster.collect();
+    const { candidates, election, jobs } = after;
     if (election.kind === "seen" && candidates === 0 || jobs?.every((job) => !isActive(job))) {
       return undefined;
     }
     const missed = daemons.filter(({ host }) => calls.failureOf(host)).map(daemonName);
     // One that is silent may only be cut off from this host. If it is dead, its session expires.
-    return jobManagers.find((one) =>
+    return withoutStrangers(after).find((one) =>
       takesPart(one) || missed.includes(one.name) && (candidates > 0 || one.role !== "unreachable")
     )?.name;
   }
@@ -387,6 +396,11 @@ export class FlinkOperations {
 /** The leader, if it answers. */
 export function leaderOf({ jobManagers }: FlinkSnapshot): JobManagerSnapshot | undefined {
   return jobManagers.find(({ role }) => role === "leader");
+}
+
+function withoutStrangers({ jobManagers, unlisted = [] }: FlinkSnapshot): JobManagerSnapshot[] {
+  const isLedByStranger = unlisted.some(({ leads, isStranger }) => leads && isStranger);
+  return jobManagers.filter(({ isPublished }) => !(isPublished && isLedByStranger));
 }
 
 /** The names of the daemons that keep crashing, and that no job depends on. */

@@ -14,12 +14,13 @@ import {
   SHADED_MAIN_CLASS,
 } from "../hosts/daemons/discovery.ts";
 import { findProcesses, type ProcessDetails } from "../hosts/daemons/process_table.ts";
-import { type DaemonSettings, realPath } from "../hosts/daemons/settings.ts";
+import { canonicalConfDir, type DaemonSettings, realPath } from "../hosts/daemons/settings.ts";
 import { OperationError } from "../hosts/errors.ts";
 import { findUnits } from "../hosts/units/unit.ts";
 import { hostKey } from "../net/locality.ts";
 import { isFlinkDistribution } from "./distribution.ts";
 import { type FlinkInstallation, loadFlink } from "./installation.ts";
+import { sharesMaster } from "./origin.ts";
 import { isSupervised, type Kind, mainClassesOf } from "./processes.ts";
 
 /** A supervisor, a server or a JVM of Flink's scripts, and the installation from which it was started. */
@@ -30,7 +31,7 @@ export interface DaemonElsewhere {
 
 const LOAD_TIMEOUT_MS = 10_000;
 
-/** Those of this host and kind whose configuration names the same nodes in the same ZooKeeper as `flink`. */
+/** Those of this host and kind that belong to the cluster of `flink`. */
 export async function findDaemonsElsewhere(
   flink: FlinkInstallation,
   settings: DaemonSettings,
@@ -49,7 +50,12 @@ export async function findDaemonsElsewhere(
       () => loadFlink({ ...place, environment, dynamicProperties: propertiesOf(daemon) }),
       { act: "Reading the configuration", timeoutMs: LOAD_TIMEOUT_MS },
     ).catch(() => undefined);
-    if (other && isSameCluster(other, flink)) found.push({ daemon, flink: other });
+    // It was started through a link that now leads here.
+    const isLinked =
+      canonicalConfDir(confDirOf(daemon) ?? "", settings.homeDir) === settings.confDir;
+    if (other && hasSameNodes(other, flink) && (isLinked || sharesMaster(other, flink))) {
+      found.push({ daemon, flink: other });
+    }
   }
   return found;
 }
@@ -106,7 +112,7 @@ function propertiesOf({ argv }: ProcessDetails): string[] {
   return argv.filter((_, index) => argv[index - 1] === "-D");
 }
 
-function isSameCluster(one: FlinkInstallation, other: FlinkInstallation): boolean {
+function hasSameNodes(one: FlinkInstallation, other: FlinkInstallation): boolean {
   const serversOf = ({ configuration: { zookeeper } }: FlinkInstallation) =>
     new Set(zookeeper.servers.map(({ host, port }) => `${hostKey(host)}:${port}`));
   return one.configuration.zookeeper.namespace === other.configuration.zookeeper.namespace &&

@@ -52,6 +52,11 @@ export async function stopWithFlinkScript(kind: Kind, settings: DaemonSettings):
   const jvms = await findJvms(kind, settings);
   for (const { service, mainClass } of PROGRAMS[kind]) {
     if (!jvms.some(({ argv }) => argv.includes(mainClass))) continue;
+    // The script stops all that its PID file lists, which all installations of a user share by default.
+    const isOther = (other: ProcessDetails): boolean =>
+      other.uid === Deno.uid() && !isSupervised(other) &&
+      !jvms.some(({ pid }) => pid === other.pid);
+    if ((await findProcesses([mainClass])).some(isOther)) continue;
     const { stdout, stderr } = await runTool(
       ["bash", join(homeDir, "bin/flink-daemon.sh"), "stop-all", service],
       {

@@ -55,7 +55,7 @@ export function* retentionWarnings(flink: FlinkInstallation, mode?: FlinkMode): 
   }
 }
 
-/** The missing settings without which Flink's daemons exit at their start. */
+/** The lines and missing settings with which Flink's daemons exit at their start. */
 export function problemsOf(flink: FlinkInstallation): Problem[] {
   const hasAny = (...keys: string[]) => keys.some((key) => flink.values.has(key));
   const hasMemory = (kind: string) =>
@@ -72,6 +72,7 @@ export function problemsOf(flink: FlinkInstallation): Problem[] {
     );
   const kinds = ["jobmanager", ...flink.workerHosts.length > 0 ? ["taskmanager"] : []];
   return [
+    ...flink.refusals,
     ...storage(flink).some(({ key }) => key.endsWith(".storageDir")) ? [] : [{
       key: KEYS.storageDir.name,
       message: "is missing; write a directory that all JobManagers share, such as hdfs:///flink/ha",

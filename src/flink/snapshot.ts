@@ -27,6 +27,7 @@ import { type FailedJob, readFailedJobs } from "./failed_jobs.ts";
 import { hostsNamed } from "./host_names.ts";
 import type { FlinkInstallation } from "./installation.ts";
 import { jobParents, type StoredJob, storedJobs } from "./job/stored_jobs.ts";
+import { findStrangers } from "./origin.ts";
 import { findForeignAddress, type ForeignAddress, publishedAddress } from "./published_address.ts";
 import {
   type FlinkJob,
@@ -37,7 +38,12 @@ import {
   RestApi,
 } from "./rest_api.ts";
 import { tlsRemedy } from "./review.ts";
-import { readReports, type SupervisorReport, unsharedStorage } from "./supervisor_report.ts";
+import {
+  newestReports,
+  readReports,
+  type SupervisorReport,
+  unsharedStorage,
+} from "./supervisor_report.ts";
 import { shortText } from "../base/text/printable.ts";
 import { isPublisher, readLatchNodes } from "../election/candidates.ts";
 
@@ -50,6 +56,8 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   candidates: number;
   /** Those of conf/masters, then a leader that it does not list. */
   jobManagers: readonly JobManagerSnapshot[];
+  /** The JobManagers in the election that conf/masters does not list. */
+  unlisted?: readonly UnlistedJobManager[];
   taskManagers: readonly TaskManagerSnapshot[];
   workerHosts: readonly string[];
   /** Absent if the leader could not be asked. */
@@ -71,6 +79,13 @@ export interface FlinkSnapshot extends ClusterSnapshot {
   };
   /** Stored where the installed Flink does not look. */
   jobsOfOtherVersion?: readonly StoredJob[];
+}
+
+export interface UnlistedJobManager {
+  name: string;
+  leads: boolean;
+  /** It is known to belong to another cluster with the same ID. */
+  isStranger: boolean;
 }
 
 export interface JobManagerSnapshot extends HostPort {
@@ -101,7 +116,10 @@ interface FlinkElection {
   /** The sessions of the candidates, in the order in which they lead. */
   queue: readonly string[];
   failedJobs?: readonly FailedJob[];
+  /** Those of this cluster come first. */
   reports: readonly SupervisorReport[];
+  /** Those of other clusters with the same ID. */
+  strangers: readonly SupervisorReport[];
   application?: FlinkSnapshot["application"];
   failure?: string;
 }
@@ -172,6 +190,7 @@ export class FlinkCollector implements AsyncDisposable {
       candidates: election.queue.length,
       failedJobs: election.failedJobs,
       jobManagers,
+      unlisted: this.#findUnlisted(election, jobManagers),
       taskManagers: matchTaskManagers(registered, election.reports),
       workerHosts,
       ...work,
@@ -193,9 +212,10 @@ export class FlinkCollector implements AsyncDisposable {
   }
 
   /** Of all supervisors, also those that are no longer in `conf`; undefined without ZooKeeper. */
-  async reports(): Promise<readonly SupervisorReport[] | undefined> {
-    const { failure, reports } = await this.#readElection();
-    return failure ? undefined : reports;
+  async reports(): Promise<Record<"own" | "strangers", readonly SupervisorReport[]> | undefined> {
+    const { failure, reports, strangers } = await this.#readElection();
+    if (failure) return undefined;
+    return { own: reports.filter((one) => !strangers.includes(one)), strangers };
   }
 
   /** Collects until a snapshot is accepted or the time is over, and returns the last one. */
@@ -230,14 +250,43 @@ export class FlinkCollector implements AsyncDisposable {
   }
 
   async #readElection(): Promise<FlinkElection> {
-    const { namespace } = this.flink.configuration.zookeeper;
     try {
-      return await this.#read((zk, signal) => readElection(zk, namespace, { signal }));
+      return await this.#read((zk, signal) => readElection(zk, this.flink, { signal }));
     } catch (error) {
       const { value } = this.#services.connection;
       const failure = "lastError" in value && value.lastError || failureText(error);
-      return { queue: [], reports: [], failure };
+      return { queue: [], reports: [], strangers: [], failure };
     }
+  }
+
+  #findUnlisted(
+    { reports, strangers, queue }: FlinkElection,
+    jobManagers: readonly JobManagerSnapshot[],
+  ): UnlistedJobManager[] {
+    const listed = jobManagers.slice(0, this.flink.jobManagers.length);
+    const published = jobManagers.find(({ isPublished }) => isPublished);
+    const isListed = (name: string): boolean => listed.some((one) => isSameName(one.name, name));
+    const owner = reports.find(({ sessions }) => sessions.includes(queue[0]!));
+    const supervised = reports.filter((one) =>
+      one.kind === "jobmanager" && (strangers.includes(one) || !isListed(one.name))
+    ).map((one) => ({
+      name: one.name,
+      leads: owner
+        ? one === owner
+        : isSameName(one.name, published?.name ?? "") && !isListed(one.name),
+      isStranger: strangers.includes(one),
+    }));
+    if (
+      owner || !published || listed.includes(published) || supervised.some(({ leads }) => leads)
+    ) {
+      return supervised;
+    }
+    // Without a supervisor, the published address can also be that of a load balancer in front of a listed one.
+    const isOneMore = published.role === "leader" &&
+      queue.length > listed.filter(({ role }) => role !== "unreachable").length;
+    return isOneMore
+      ? [...supervised, { name: published.name, leads: true, isStranger: false }]
+      : supervised;
   }
 
   /** Flink may publish another name than conf/masters has, or an IP address. */
@@ -363,11 +412,12 @@ export function isReady({ role, cannotRecover }: JobManagerSnapshot): boolean {
 
 async function readElection(
   zk: ZooKeeper,
-  namespace: string,
+  flink: FlinkInstallation,
   options: { signal: AbortSignal },
 ): Promise<FlinkElection> {
+  const { namespace } = flink.configuration.zookeeper;
   const { latch, connectionInfo } = electionLayout(namespace);
-  const [failedJobs, nodes, published, reports, record] = await Promise.all([
+  const [failedJobs, nodes, published, all, record] = await Promise.all([
     readFailedJobs(zk, namespace, options),
     readLatchNodes(zk, { latch }, options),
     orGone(zk.getData(connectionInfo, options)),
@@ -388,10 +438,13 @@ async function readElection(
       ...record.application.mismatch &&
         { mismatch: record.application.mismatch, origin: record.application.origin },
     };
+  const foreign = new Set(findStrangers(all, flink));
+  const strangers = newestReports([...foreign]);
   return {
     failedJobs,
     queue,
-    reports,
+    reports: [...newestReports(all.filter((one) => !foreign.has(one))), ...strangers],
+    strangers,
     application,
     leader: leader && { ...leader, address: shortText(leader.address) },
   };

@@ -30,6 +30,7 @@ import { evictLostLeaders } from "./jobmanager_eviction.ts";
 import { JobManagerLease } from "./jobmanager_lease.ts";
 import { watchJobManager } from "./jobmanager_watch.ts";
 import { Launch } from "./launch.ts";
+import { originOf } from "./origin.ts";
 import { publishReport, type SupervisorReport } from "./supervisor_report.ts";
 import { killWhenDropped } from "./taskmanager_watch.ts";
 
@@ -157,6 +158,7 @@ class FlinkProcess implements AsyncDisposable {
       sessions: [],
       resourceId: null,
       startsAtBoot: options.startsAtBoot,
+      origin: originOf(options.flink, daemon.host.name),
     });
     const launch = this.#launch = new Launch(daemon, options);
     const { leaseMs } = launch;

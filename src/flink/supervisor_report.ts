@@ -12,6 +12,7 @@ import type { SessionSource } from "../coordination/services.ts";
 import { nodeAcl } from "../coordination/zookeeper_access.ts";
 import { orAbsent, orNull, Printable, tryParse } from "../base/schema.ts";
 import { Jars } from "./application.ts";
+import { Origin } from "./origin.ts";
 
 /** What the supervisor of a JobManager has found in a local directory from which it would recover jobs. */
 export type StorageCheck = v.InferOutput<typeof StorageCheck>;
@@ -85,6 +86,8 @@ const SupervisorReport = v.object({
   resourceId: orNull(Printable),
   /** Whether its unit was enabled when it started; absent under an unknown service manager. */
   startsAtBoot: orAbsent(v.boolean()),
+  /** Absent before 0.8.0. */
+  origin: orAbsent(Origin),
 });
 
 const WRITE_TIMEOUT_MS = 10_000;
@@ -144,7 +147,7 @@ export async function publishReport(
   }
 }
 
-/** The newest report of each daemon. After a reboot, the previous one exists until its session expires. */
+/** The reports, the newest first. After a reboot, the previous one of a daemon exists until its session expires. */
 export async function readReports(
   zk: ZooKeeper,
   namespace: string,
@@ -155,10 +158,14 @@ export async function readReports(
   const nodes = await Promise.all(
     children.map((name) => orGone(zk.getData(joinPath(parent, name), { signal }))),
   );
-  const reports = nodes.filter((node) => node !== undefined)
-    .sort((one, other) => Number(one.stat.czxid - other.stat.czxid))
+  return nodes.filter((node) => node !== undefined)
+    .sort((one, other) => Number(other.stat.czxid - one.stat.czxid))
     .flatMap(({ data }) => tryParse(SupervisorReport, parseObject(data)) ?? []);
-  return [...new Map(reports.map((report) => [report.name, report])).values()];
+}
+
+/** The first report of each daemon. */
+export function newestReports(reports: readonly SupervisorReport[]): SupervisorReport[] {
+  return [...Map.groupBy(reports, ({ name }) => name).values()].map(([first]) => first!);
 }
 
 /** The first directory that two JobManagers do not share, although both can write it. */

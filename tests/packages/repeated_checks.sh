@@ -19,7 +19,7 @@ said() { grep -Pzq "(?m)$1" "${OUTPUT}"; }
 says() { run "${@:2}" || true; said "$1"; } # PATTERN COMMAND...
 is_well() { wait_for 240 says '^ok: All is well' ./masterd doctor; }
 serves() { curl -fs --noproxy '*' -m 2 -o /dev/null "http://${ADDRESS}/"; }
-server_log_lines() { cat "${hosts_dir}"/[123]/root/opt/masterd/log/zookeeper*/*.log | wc -l; }
+server_log_lines() { run ./masterd logs --lines 1000000 && grep -c "^host. zookeeper-" "${OUTPUT}"; }
 
 close_ports() { # N VERDICT PORTS
   ip netns exec "host$1" nft "table inet f { chain input { type filter hook input priority 0;

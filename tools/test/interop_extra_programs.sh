@@ -113,7 +113,7 @@ main() {
   fi
   local name version names=("${@:2}")
   ((${#names[@]} > 0)) || names=(kafka spark patroni program_baseline flink flink_failover flink2_failover
-    flink_{health,unnoticed,secure,files,taskmanager,lease,example,restart,application,upgrade,resume,state,retention,damage,versions,hosts})
+    flink_{parser,health,unnoticed,secure,files,taskmanager,lease,example,restart,application,upgrade,resume,state,retention,damage,versions,hosts})
   [[ -n "${MASTERD_BIN:-}" ]] || stage "binary" "${tools}/build/binary.sh"
   export MASTERD_TEST_ROUNDS="${1:-1}" MASTERD_BIN="${MASTERD_BIN:-${PWD}/dist/masterd}"
   stage "ZooKeeper" "${tools}/zookeeper.sh" ensure
@@ -125,7 +125,7 @@ main() {
         ;;
       flink_failover) run_test flink_failover "${FLINK_1}" ;;
       flink2_failover) run_test flink_failover "${FLINK_2}" ;;
-      flink_unnoticed | \
+      flink_parser | flink_unnoticed | \
         flink_health | flink_secure | flink_files | flink_taskmanager | flink_lease | flink_example | flink_restart | \
         flink_application | flink_upgrade | flink_resume | flink_state | flink_retention | flink_damage)
         [[ ${name} != flink_taskmanager ]] ||

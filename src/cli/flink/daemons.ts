@@ -3,8 +3,9 @@ import { createDirectory } from "../../base/file_error.ts";
 import { EXIT_OK } from "../../base/exit_codes.ts";
 import { configuredDaemons, daemonName, type FlinkDaemon } from "../../flink/daemon.ts";
 import type { FlinkKind } from "../../flink/distribution.ts";
-import { requireJava } from "../../flink/installation.ts";
+import { requireJava, requireUsableFile } from "../../flink/installation.ts";
 import { controlLocally, FLINK_VERBS } from "../../flink/local_control.ts";
+import { fileTag } from "../../flink/origin.ts";
 import { warningsOf } from "../../flink/review.ts";
 import { superviseFlink } from "../../flink/supervision.ts";
 import { localHost } from "../../hosts/host.ts";
@@ -33,6 +34,7 @@ export async function flinkDaemon(context: CommandContext): Promise<number> {
   if (flink && word === "own-keys") {
     const { ownValues } = await import("../../flink/copied_keys.ts");
     context.print(JSON.stringify(ownValues(flink)));
+    requireUsableFile(flink);
     return EXIT_OK;
   }
   const verb = FLINK_VERBS.find((verb) => verb === word);
@@ -50,10 +52,11 @@ async function supervise(kind: FlinkKind, context: CommandContext): Promise<numb
   const flink = context.flink!;
   const { pidDir, logDir } = flink.configuration.env;
   const daemon = await ownDaemon(kind, context);
+  requireUsableFile(flink);
   await requireJava(flink, context.environment);
   for (const path of [logDir, pidDir]) await createDirectory(path);
   const sessionFile = context.environment.MASTERD_SESSION_FILE ||
-    join(pidDir, `masterd-${kind}-${Deno.hostname()}-${daemon.instance}.session`);
+    join(pidDir, `masterd-${kind}-${Deno.hostname()}-${daemon.instance}${fileTag(flink)}.session`);
   const start = {
     ...flink,
     warnings: warningsOf(flink),

@@ -8,7 +8,7 @@ import { chooseMode } from "../../flink/application_start.ts";
 import { configuredDaemons } from "../../flink/daemon.ts";
 import { FLINK_DAEMONS } from "../../flink/distribution.ts";
 import { provideMasterd, unitOperation } from "../../flink/host_control.ts";
-import type { FlinkInstallation } from "../../flink/installation.ts";
+import { type FlinkInstallation, requireUsableFile } from "../../flink/installation.ts";
 import { withArguments } from "../../flink/job/arguments.ts";
 import { ignoredChanges } from "../../flink/job/fixed_settings.ts";
 import { ApplicationStore } from "../../flink/job/store.ts";
@@ -145,6 +145,7 @@ export async function install(caller: CommandContext): Promise<number> {
   const context = { ...caller, isBrief: true };
   const flink = context.flink!;
   const options = unitOptions(context);
+  requireUsableFile(flink);
   if (applicationArguments(context) && context.options.flag("local")) {
     throw new UsageError("--application cannot be combined with --local");
   }
@@ -211,7 +212,9 @@ async function onAllHosts(flink: FlinkInstallation, operation: Operation): Promi
 export async function stopCluster(context: CommandContext): Promise<number> {
   const { isManaged } = context.flink!.configuration;
   const servers = isManaged ? await listedServers(context.flink!) : [];
-  const code = await operate(context, (operations) => operations.stop({ servers }));
+  const code = await operate(context, (operations) => operations.stop({ servers }), {
+    onlyStops: true,
+  });
   if (!isManaged) return code;
   const serverCode = await interruptible(
     context,
@@ -314,12 +317,13 @@ export async function operate(
     operations: FlinkOperations,
     access: Pick<Operation, "output" | "signal"> & { cluster: FlinkCollector; timeoutMs: number },
   ) => Promise<number>,
-  /** Whether to print only the errors of the hosts. */
-  { isQuiet = false } = {},
+  /** `isQuiet`: it prints only the errors of the hosts. */
+  { isQuiet = false, onlyStops = false } = {},
 ): Promise<number> {
   const { options } = context;
   const flink = context.flink!;
   rejectScriptSettings(options);
+  if (!onlyStops) requireUsableFile(flink);
   const timeoutMs = options.durationMs("timeout") ??
     1000 *
       (numberVariable(context.environment, "MASTERD_RESTART_TIMEOUT") ?? DEFAULT_TIMEOUT_SECONDS);

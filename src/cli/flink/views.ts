@@ -110,7 +110,11 @@ export function doctor(context: CommandContext): Promise<number> {
       ].join("\n"),
     );
     for (
-      const warning of [...warningsOf(context.flink!), ...await copiedKeysHere(context.flink!)]
+      const warning of [
+        ...context.flink!.refusals,
+        ...warningsOf(context.flink!),
+        ...await copiedKeysHere(context.flink!),
+      ]
     ) {
       context.printError(`masterd: warning: ${formatProblem(warning)}`);
     }

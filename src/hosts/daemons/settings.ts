@@ -30,6 +30,8 @@ export interface DaemonSettings {
   /** FLINK_IDENT_STRING, or else the name or ID of the user. */
   readonly ident: string;
   readonly hostname: string;
+  /** Ends the name of a daemon in its log file. */
+  readonly logTag?: string;
   /** The name of this host in messages. */
   readonly host: string;
   readonly environment: Environment;
@@ -116,6 +118,9 @@ export function instanceFile(
   return `${pidFile.slice(0, -".pid".length)}-${name}.${extension}`;
 }
 
-export function logFileOf(name: string, { logDir, ident, kind, hostname }: DaemonSettings): string {
-  return join(logDir, `masterd-${ident}-${kind}-${name}-${hostname}.log`);
+export function logFileOf(
+  name: string,
+  { logDir, ident, kind, hostname, logTag = "" }: DaemonSettings,
+): string {
+  return join(logDir, `masterd-${ident}-${kind}-${name}${logTag}-${hostname}.log`);
 }

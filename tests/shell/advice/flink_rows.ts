@@ -142,6 +142,16 @@ export const FLINK_ROWS: readonly Row<Site>[] = [
     },
     follow: [START],
   },
+  ...(["leader", "standby"] as const).map((role): Row<Site> => ({
+    finding: role === "leader" ? "merged-clusters" : "unlisted-masters",
+    isSlow: true,
+    cause: async (site) => {
+      const { port } = await jobManager(site, role);
+      await sh(`cp -r conf conf.original; sed -i /:${port}/d conf/masters`)(site);
+    },
+    follow: ["masterd stop-cluster", START],
+    afterwards: restoreConf,
+  })),
   {
     finding: "jobmanagers-outside-election",
     isSlow: true,

@@ -95,7 +95,9 @@ Deno.serve({ hostname: host, port }, async (request) => {
   return Response.json(replies[pathname] ?? ROUTES[pathname] ?? {});
 });
 
-const { latch, connectionInfo } = electionLayout("/flink/default");
+const { latch, connectionInfo } = electionLayout(
+  `/flink${/^high-availability\.cluster-id: (.+)/m.exec(configuration)?.[1] ?? "/default"}`,
+);
 // Far longer than a test waits: only a closed session lets another one lead.
 const zk = await connect(setting("high-availability.zookeeper.quorum"), {
   sessionTimeoutMs: 600_000,

@@ -18,7 +18,11 @@ export function hostsOf(flink: FlinkInstallation): ApplicationHosts {
 /** A directory with the configuration of a Flink. `HOME` in the settings stands for its path. */
 export async function flinkWith(
   settings: readonly string[],
-  { version = "1.20.5", environment = {} }: { version?: string; environment?: Environment } = {},
+  { version = "1.20.5", environment = {}, hasId = true }: {
+    version?: string;
+    environment?: Environment;
+    hasId?: boolean;
+  } = {},
 ) {
   const homeDir = await Deno.makeTempDir({ prefix: "masterd_flink_" });
   const write = async (name: string, ...lines: string[]) => {
@@ -33,6 +37,9 @@ export async function flinkWith(
     "high-availability.type: zookeeper",
     "high-availability.zookeeper.quorum: localhost:2181",
     ...settings.map((line) => line.replaceAll("HOME", homeDir)),
+    ...hasId && !settings.some((line) => line.includes("cluster-id"))
+      ? ["high-availability.cluster-id: /default"]
+      : [],
   );
   const confDir = join(homeDir, "conf");
   return {

@@ -359,7 +359,8 @@ Election:
     remedy: >-
       Make `conf/masters` the same on all hosts, or stop a former master with `masterd remove-host
       HOST`. Change `high-availability.cluster-id` only if these really are two services: with
-      another ID, a master of the same service runs a second copy of the command.
+      another ID, a master of the same service runs a second copy of the command. With Flink, see
+      [several clusters](reference/flink.md#several-clusters).
   no-leader:
     meaning: >-
       No leader is published. This is normal during a failover, until the command of the next leader
@@ -390,6 +391,7 @@ Election:
     remedy: >-
       Make `conf/masters` the same on all hosts, or stop a former master with `masterd remove-host
       HOST`. Change `high-availability.cluster-id` only if that master belongs to another service.
+      With Flink, see [several clusters](reference/flink.md#several-clusters).
   zombie-in-queue:
     meaning: >-
       The queue of candidates in ZooKeeper contains a persistent node. Such a node never disappears,

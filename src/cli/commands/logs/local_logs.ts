@@ -9,7 +9,7 @@ import { runTool } from "../../../os/run_tool.ts";
 
 const READ_TIMEOUT_MS = 600_000;
 const SUPERVISED_LOG = new RegExp(
-  `^${SUPERVISED_IDENT}-.*[-_](\\d+)-(standalonesession|standalonejob|taskexecutor)-`,
+  `^${SUPERVISED_IDENT}-.*[-_](\\d+)(?:\\.\\w+)?-(standalonesession|standalonejob|taskexecutor)-`,
 );
 
 /** Which lines are read. */
@@ -26,15 +26,23 @@ type Entry = Omit<LogLine, "host">;
 
 /** Reads the logs in the log directory of this host, and the journal of `units`. */
 export async function readLocalLogs(
-  { host, logDir, units, selection }: {
+  { host, logDir, tag = "", units, selection }: {
     host: string;
     logDir: string;
+    /** In the names of the files, if several configurations of a Flink share the directory. */
+    tag?: string;
     units: readonly Unit[];
     selection: Selection;
   },
   { show, signal }: { show: (line: LogLine) => void; signal: AbortSignal },
 ): Promise<void> {
-  const files = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
+  const all = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
+  const byTag = Map.groupBy(
+    all,
+    ({ name }) => /\d(\.[0-9a-f]{6})-/.exec(name.replaceAll(Deno.hostname(), ""))?.[1] ?? "",
+  );
+  // Daemons of 0.7.0 have none.
+  const files = byTag.get(tag) ?? byTag.get("") ?? [];
   if (files.length + units.length === 0) throw new Error(`there are no log files in ${logDir}`);
   const read = (signal: AbortSignal) =>
     Promise.all([

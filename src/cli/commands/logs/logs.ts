@@ -11,6 +11,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, loadFor } from "../../configuration_files.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { interruptible } from "../../interruption.ts";
+import { fileTag } from "../../../flink/origin.ts";
 import { readLocalLogs, type Selection } from "./local_logs.ts";
 import { formatLogLine, inOrder, type LogLine, logLineJson } from "./log_line.ts";
 import { readRemoteLogs } from "./remote_logs.ts";
@@ -34,6 +35,7 @@ export async function logs(context: CommandContext): Promise<number> {
     isFollowing: options.flag("follow"),
     isFlink: context.flink !== undefined,
   };
+  const tag = context.flink && fileTag(context.flink);
   using counterpart = localCounterpart(context);
   const ssh = { ...sshSettings(sshOptions, context.environment), onFailure: counterpart.onFailure };
   // The local host is read once, whatever its names.
@@ -50,7 +52,7 @@ export async function logs(context: CommandContext): Promise<number> {
     const read = async (host: Host) =>
       host.isLocal
         ? readLocalLogs(
-          { host: host.name, logDir, units: await journalUnits(context), selection },
+          { host: host.name, logDir, tag, units: await journalUnits(context), selection },
           reading,
         )
         : readRemoteLogs({ host, ssh, directories }, selection, reading);
