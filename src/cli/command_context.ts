@@ -1,6 +1,7 @@
 import { fileURLToPath } from "node:url";
 import { type Environment, ENVIRONMENT_VARIABLES } from "../config/environment.ts";
 import { builtProgram, type InstalledPackage, ownPackage } from "../os/own_program.ts";
+import type { SharedConnections } from "../hosts/shared_connections.ts";
 import type { FlinkInstallation } from "../flink/installation.ts";
 import {
   type ByteInput,
@@ -33,6 +34,8 @@ export interface CommandContext {
   readonly isBrief?: boolean;
   /** Set by such a command if it has chosen `--wait` itself: it is patient with units that start, and does not wait for a copy of DRBD. */
   readonly waitsForUnits?: boolean;
+  /** The logins to other hosts, which end with the command. */
+  readonly connections?: SharedConnections;
   readonly input: ByteInput;
   readonly output: ByteOutput;
   /** Standard error, if it is a terminal. */

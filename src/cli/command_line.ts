@@ -3,6 +3,7 @@ import { sleep } from "../base/async/delay.ts";
 import { StartError } from "../base/start_error.ts";
 import { ConfigError, formatProblem } from "../base/config_error.ts";
 import { OperationError } from "../hosts/errors.ts";
+import { SharedConnections } from "../hosts/shared_connections.ts";
 import { countSuspendedTime } from "../os/boot_clock.ts";
 import { libc, trimMemoryRegularly } from "../os/libc.ts";
 import { lockProgramAfterStart } from "../os/locked_program.ts";
@@ -122,7 +123,8 @@ async function runCommand(
     if (command.permissions.run === true) libc();
     const limitTo = context.revoke && limitPermissions(command.permissions, context.revoke);
     const action = await command.load();
-    return await action({ ...context, command: name, options, limitTo });
+    await using connections = new SharedConnections();
+    return await action({ ...context, command: name, options, limitTo, connections });
   } catch (error) {
     if (isStartedAgain(name, command, context) && mayPass(error)) {
       for (const line of errorLines(error)) context.printError(line);

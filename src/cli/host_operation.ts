@@ -56,7 +56,10 @@ export function operationFor(
   ];
   return {
     installation: { ...findDirectories(context), version: VERSION, properties, environment },
-    ssh: sshSettings(configuration.env.sshOptions, environment, configuration),
+    ssh: {
+      ...sshSettings(configuration.env.sshOptions, environment, configuration),
+      shared: context.connections,
+    },
     signal,
   };
 }

@@ -191,7 +191,9 @@ export class FlinkCollector implements AsyncDisposable {
       failedJobs: election.failedJobs,
       jobManagers,
       unlisted: this.#findUnlisted(election, jobManagers),
-      taskManagers: matchTaskManagers(registered, election.reports),
+      taskManagers: matchTaskManagers(registered, election.reports).filter((
+        { state, supervisor },
+      ) => state === "registered" || !election.strangers.includes(supervisor!)),
       workerHosts,
       ...work,
     };

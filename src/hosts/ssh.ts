@@ -4,6 +4,7 @@ import { abandonAfter, abortable } from "../base/async/abortable.ts";
 import type { Environment } from "../config/environment.ts";
 import { numberVariable, OperationError } from "./errors.ts";
 import type { Host } from "./host.ts";
+import { CONNECT_TIMEOUT_S, type SharedConnections, SHARING_NOTE } from "./shared_connections.ts";
 import { signalChild, trySignal } from "../os/processes.ts";
 import { LONGEST_UNIT_WAIT_MS } from "../base/clock.ts";
 
@@ -18,6 +19,8 @@ export interface SshSettings {
   readonly parallel: number;
   /** Called when ssh itself fails, as opposed to a script. */
   readonly onFailure?: () => void;
+  /** Without it, each call logs in. */
+  readonly shared?: SharedConnections;
 }
 
 /** Why a call of a host failed. */
@@ -43,7 +46,11 @@ export interface ShellOptions {
   signal: AbortSignal;
 }
 
-const SSH_DEFAULTS = ["ConnectTimeout=10", "ServerAliveInterval=10", "ServerAliveCountMax=3"];
+const SSH_DEFAULTS = [
+  `ConnectTimeout=${CONNECT_TIMEOUT_S}`,
+  "ServerAliveInterval=10",
+  "ServerAliveCountMax=3",
+];
 /** Stands for success, because a login profile that exits or replaces the shell can return 0 without running the script. */
 const EXIT_SCRIPT_DONE = 199;
 const KILL_DELAY_MS = 5000;
@@ -51,6 +58,7 @@ const KILL_DELAY_MS = 5000;
 const DRAIN_TIMEOUT_MS = 3000;
 /** Output of a stream beyond this number of characters is dropped. */
 const MAX_OUTPUT = 1024 * 1024;
+const MAX_DETAIL = 2000;
 
 /** ssh exits with 255 for every error. Its messages are in English in every locale. */
 const SSH_CAUSES: readonly (readonly [message: RegExp, cause: string])[] = [
@@ -92,11 +100,12 @@ export async function runShell(
   signal.throwIfAborted();
   const done = EXIT_SCRIPT_DONE;
   const marked = `( ${script} ); exit $(($? == 0 ? ${done} : $? == ${done} ? 1 : $?))`;
-  const child = spawnShell(host, marked, { ssh, isLogin: true });
+  const child = await spawnShell(host, marked, { ssh, isLogin: true, signal });
   const lines = { output: [] as string[], errors: [] as string[] };
   const drained = new AbortController();
   const collect = (stream: "output" | "errors") => (text: string) => {
     const line = host.isLocal ? text : printableLine(text);
+    if (stream === "errors" && SHARING_NOTE.test(line)) return;
     lines[stream].push(line);
     onLine?.(line, stream);
   };
@@ -113,7 +122,7 @@ export async function runShell(
   signal.throwIfAborted();
   return {
     ...lines,
-    failure: describeFailure(host, { code: status?.code, errors: lines.errors, ssh }),
+    failure: describeFailure(host, { code: status?.code, ...lines, ssh }),
   };
 }
 
@@ -123,37 +132,47 @@ export async function pipeToShell(
   script: string,
   { input, ssh, signal }: ShellOptions & { input: ReadableStream<Uint8Array> },
 ): Promise<HostFailure | undefined> {
-  const child = spawnShell(host, script, { ssh, stdin: "piped" });
+  const child = await spawnShell(host, script, { ssh, stdin: "piped", signal });
   // The exit code and the errors of the script explain a broken pipe.
   const copy = () => Promise.all([child.output(), input.pipeTo(child.stdin).catch(() => {})]);
   const limit = { act: "Copying", timeoutMs: ssh.timeoutMs, signal };
   const [result] = await abandonAfter(copy, limit).catch(() => stopShell(child)) ?? [];
   signal.throwIfAborted();
   if (result?.success) return undefined;
-  const errors = new TextDecoder().decode(result?.stderr).split("\n");
-  return describeFailure(host, { code: result?.code, errors, ssh });
+  const [output = [], errors = []] = [result?.stdout, result?.stderr].map((bytes) =>
+    new TextDecoder().decode(bytes).split("\n")
+  );
+  return describeFailure(host, { code: result?.code, output, errors, ssh });
 }
 
 /** Starts a Bash script on a host, with pipes for its output. The caller limits its time with `stopShell()`. */
-export function spawnShell(
+export async function spawnShell(
   host: Host,
   script: string,
-  { ssh, isLogin = false, stdin = "null" }: {
-    ssh: Pick<SshSettings, "options" | "onFailure">;
+  { ssh, isLogin = false, stdin = "null", signal }: {
+    ssh: Pick<SshSettings, "options" | "onFailure" | "shared">;
     isLogin?: boolean;
     stdin?: "null" | "piped";
+    signal: AbortSignal;
   },
-): Deno.ChildProcess {
-  // `timeout 0` has no limit, but creates a process group and passes signals to all of it. Daemons leave the group.
-  const [program, args] = host.isLocal
-    ? ["timeout", ["-k", "4", "0", "bash", "-c", script]]
-    : ["ssh", [...sshArguments(host, ssh.options), "--", remoteCommand(script, { isLogin })]];
-  try {
+): Promise<Deno.ChildProcess> {
+  const spawn = (program: string, args: string[]): Deno.ChildProcess =>
     // deno-lint-ignore masterd/run-tool -- callers talk to the shell while it runs
-    return new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
+    new Deno.Command(program, { args, stdin, stdout: "piped", stderr: "piped" }).spawn();
+  const start = (added: readonly string[]): Deno.ChildProcess =>
+    spawn("ssh", [
+      ...sshArguments(host, [...ssh.options, ...added]),
+      ...["--", remoteCommand(script, { isLogin })],
+    ]);
+  try {
+    // `timeout 0` has no limit, but creates a process group and passes signals to all of it. Daemons leave the group.
+    if (host.isLocal) return spawn("timeout", ["-k", "4", "0", "bash", "-c", script]);
+    const login = { options: loginArguments(host, ssh.options), name: host.name };
+    return await ssh.shared?.spawn(login, { start, signal }) ?? start([]);
   } catch (cause) {
+    signal.throwIfAborted();
     if (!host.isLocal) ssh.onFailure?.();
-    const reason = program === "ssh" && cause instanceof Deno.errors.NotFound
+    const reason = !host.isLocal && cause instanceof Deno.errors.NotFound
       ? "ssh is not installed (apt-get install openssh-client)"
       : (cause as Error).message;
     throw new OperationError(`Cannot call ${host.name}: ${reason}.`, {
@@ -208,15 +227,16 @@ export function loginArguments({ user, sshPort }: Host, options: readonly string
 /** Explains a failed call. `code` is undefined after a timeout. */
 export function describeFailure(
   host: Host,
-  { code, errors, ssh }: {
+  { code, output = [], errors, ssh }: {
     code: number | undefined;
+    output?: readonly string[];
     errors: readonly string[];
     ssh: Pick<SshSettings, "timeoutMs" | "onFailure">;
   },
 ): HostFailure {
   const detail = errors.find((line) => line.includes("No space left on device")) ??
     errors.find((line) => /^\[ERROR\] |^Error starting /.test(line)) ??
-    errors.findLast((line) => line !== "");
+    lastWords({ code, output, errors });
   const failure = (exitCode: number, cause: string, isUnreachable = false) => ({
     exitCode,
     reason: detail ? `${cause}: ${printableLine(detail.replace(/^\[ERROR\] /, ""))}` : cause,
@@ -231,7 +251,24 @@ export function describeFailure(
   if (code !== EXIT_SSH_FAILED || host.isLocal) return failure(code, `exit code ${code}`);
   ssh.onFailure?.();
   const known = SSH_CAUSES.find(([message]) => errors.some((line) => message.test(line)));
-  return failure(code, known?.[1] ?? "ssh failed", true);
+  // A call over a shared connection does not say why that has ended.
+  return failure(code, known?.[1] ?? (detail ? "ssh failed" : "connection lost"), true);
+}
+
+/** A forced command, as that of a cloud image for root, answers on the standard output, also below a banner. */
+export function lastWords(
+  { code, output, errors }: Record<"output" | "errors", readonly string[]> & { code?: number },
+): string {
+  const last = (lines: readonly string[]): string | undefined =>
+    lines.findLast((line) => /[^\s\0]/.test(line) && !SHARING_NOTE.test(line))?.slice(
+      0,
+      MAX_DETAIL,
+    );
+  const [said, complaint] = [last(output), last(errors)];
+  if (code === undefined || code === EXIT_SSH_FAILED) return complaint ?? "";
+  const isOwnCode = code === 1 || code === 2 || code >= 64 && code <= 78 ||
+    code >= 124 && code <= 127;
+  return isOwnCode ? complaint ?? said ?? "" : [said, complaint].filter(Boolean).join("; ");
 }
 
 /** Replaces control characters, with which a remote shell or banner could manipulate the terminal. */

@@ -15,7 +15,8 @@ export function isLocalHost(
 /** Whether a host is `localhost` or a loopback address. */
 export function isLoopback(host: string): boolean {
   const normal = normalHost(host);
-  return normal === "localhost" || normal === "[::1]" || /^127\.\d+\.\d+\.\d+$/.test(normal);
+  return normal === "localhost" || normal === "[::1]" ||
+    /^(?:127\.\d+\.\d+\.\d+|\[::ffff:7f\w\w:\w+\])$/.test(normal);
 }
 
 /** Whether a listen address means all addresses of the host. */

@@ -2,10 +2,12 @@
  * Chooses the copy of Apache ZooKeeper that a server runs, and its Java.
  * @module
  */
+import { access, constants } from "node:fs/promises";
 import { basename, join, resolve } from "node:path";
 import { StartError } from "../base/start_error.ts";
 import type { Environment } from "../config/environment.ts";
 import { listDirectory } from "../os/files.ts";
+import { currentUser } from "../os/user_name.ts";
 import { readLastStart } from "./last_start.ts";
 import { DEBIAN_ZOOKEEPER } from "./server_choice.ts";
 import { findShippedJars, type ShippedJars, versionIn } from "./shipped_jars.ts";
@@ -78,9 +80,21 @@ export async function findJava(
 ): Promise<string> {
   const ofHome = JAVA_HOME ? [resolve(JAVA_HOME, "bin/java")] : [];
   const onPath = (PATH?.match(/[^:]+/g) ?? []).map((directory) => resolve(directory, "java"));
+  let denied: string | undefined;
   for (const path of [...ofHome, ...onPath]) {
-    const info = await Deno.stat(path).catch(() => undefined);
-    if (info?.isFile && (info.mode! & 0o111) !== 0) return path;
+    const info = await Deno.stat(path).catch((error) => {
+      // PATH often has directories of another user, which say nothing about Java.
+      if (error instanceof Deno.errors.PermissionDenied && ofHome.includes(path)) denied = path;
+    });
+    if (!info?.isFile) continue;
+    if (await access(path, constants.X_OK).then(() => true, () => false)) return path;
+    denied ??= path;
+  }
+  if (denied !== undefined) {
+    throw new StartError(
+      `Cannot run ${denied}: the user ${await currentUser() ?? Deno.uid()} lacks the permission. ` +
+        "Let all users read that Java and enter its parents (chmod -R a+rX)",
+    );
   }
   throw new StartError(
     `Cannot run ${

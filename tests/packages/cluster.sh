@@ -70,6 +70,7 @@ main() {
   [[ " $* " != *" hardened_hosts "* ]] || DEBIAN="${DEBIAN:-13}" tests/packages/image.sh tcsh rust-coreutils
   [[ " $* " != *" "@(logout|unit_group|unit_recipes)" "* ]] || tests/packages/image.sh "postgresql-${POSTGRESQL}"
   [[ " $* " != *" "@(faults|fencing|fence_virsh)" "* ]] || tests/packages/image.sh e2fsprogs fence-agents
+  [[ " $* " != *" tutorial "* ]] || tests/packages/image.sh ufw
   [[ " $* " != *" fence_redfish "* ]] || tests/packages/image.sh fence-agents python3-requests
   [[ " $* " != *" "@(faults|fencing|fence_virsh|fence_redfish)" "* ]] || tools/apt.sh ipmi_sim=openipmi openssl=openssl
   [[ " $* " != *" "@(faults|stalled_disk)" "* ]] || tools/apt.sh gcc=gcc /usr/include/stdio.h=libc6-dev

@@ -64,12 +64,12 @@ case_healthy() {
 }
 
 case_foreign_servers() {
+  find_servers
   local home=/opt/second
   on 1 install -D /opt/masterd/masterd "${home}/masterd"
   run "./masterd init host1:8082 host2:8082 --command 'sleep infinity' --failover-time 15s -z /second \
     --zookeeper host1:2181,host2:2181,host3:2181 --key-from /opt/masterd; ./masterd install-units"
   is_calm_during run ./masterd switchover
-  find_servers
   close_ports "${second}" drop 2888
   says '^ok: All is well' ./masterd doctor
   open_ports

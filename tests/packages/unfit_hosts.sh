@@ -56,6 +56,12 @@ on 1 "${init} --skip-checks && masterd deploy-cluster"
 on 3 "bash -lc 'masterd install-units --local' && cp -r /root/zookeeper /opt"
 follow_advice 3
 
+# Root can run this Java, but the user of the server cannot.
+on 2 "mkdir -m 700 /opt/java && ln -s \$(dirname \$(realpath /usr/bin/java)) /opt/java/bin && mv /usr/bin/java /root &&
+  echo 'export JAVA_HOME=/opt/java' >>.bash_profile"
+refuses 2 'user masterd, who cannot run /opt/java/bin/java'
+follow_advice 2
+
 # As in a minimal RHEL.
 on 3 mv /usr/bin/perl /root
 for rule in '2 drop' '2 reject with tcp reset' '3 reject' '3 reject with icmpx admin-prohibited'; do

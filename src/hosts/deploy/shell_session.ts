@@ -11,6 +11,7 @@ import {
   type SshSettings,
   stopShell,
 } from "../ssh.ts";
+import { SHARING_NOTE } from "../shared_connections.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import stepLoopScript from "./step_loop.sh" with { type: "text" };
@@ -55,21 +56,25 @@ export class ShellSession implements AsyncDisposable {
   readonly #readingErrors: Promise<void>;
   #keepAlive: ReturnType<typeof setInterval> | undefined;
   #closing: Promise<void> | undefined;
+  /** That of the step in which the shell has exited. */
+  #lastOutput = "";
 
   static async open(host: Host, options: SessionOptions): Promise<ShellSession> {
-    const session = new ShellSession(host, options);
+    const child = await spawnShell(host, stepLoop(options), { ...options, stdin: "piped" });
+    const session = new ShellSession(host, child, options);
     // Discards the output of the shell's startup files.
     await session.run(":");
     return session;
   }
 
-  private constructor(host: Host, options: SessionOptions) {
+  private constructor(host: Host, child: Deno.ChildProcess, options: SessionOptions) {
     this.#host = host;
     this.#options = options;
-    this.#child = spawnShell(host, stepLoop(options), { ssh: options.ssh, stdin: "piped" });
+    this.#child = child;
     this.#input = this.#child.stdin.getWriter();
     this.#output = this.#child.stdout.getReader();
-    const collect = (line: string) => this.#errors.push(printableLine(line));
+    const collect = (line: string) =>
+      SHARING_NOTE.test(line) || this.#errors.push(printableLine(line));
     this.#readingErrors = forEachLine(this.#child.stderr, collect, this.#drained.signal);
   }
 
@@ -129,7 +134,7 @@ export class ShellSession implements AsyncDisposable {
     const decoder = new TextDecoder();
     for (let text = ""; text.length < MAX_OUTPUT;) {
       const { done, value } = await this.#output.read();
-      if (done) return undefined;
+      if (done) return void (this.#lastOutput = text);
       text += decoder.decode(value, { stream: true });
       if (text.endsWith(END_OF_STEP)) return text.slice(0, -END_OF_STEP.length);
     }
@@ -153,7 +158,8 @@ export class ShellSession implements AsyncDisposable {
 
   #failure(code: number | undefined): StepError {
     const errors = this.#errors;
-    const failure = describeFailure(this.#host, { code, errors, ssh: this.#options.ssh });
+    const output = this.#lastOutput.split(/[\0\n]/);
+    const failure = describeFailure(this.#host, { code, output, errors, ssh: this.#options.ssh });
     // The messages of steps are clear without the exit code.
     return new StepError(
       { ...failure, reason: failure.reason.replace(/^exit code 1: /, "") },

@@ -19,6 +19,7 @@ export interface Route {
   readonly port: number;
   /** Whether the port is that of the program, which only its clients need. */
   readonly isService?: boolean;
+  readonly isPortGuessed?: boolean;
   /** Whether the test must not listen on the port. */
   readonly isPassive?: boolean;
 }
@@ -50,7 +51,7 @@ export async function tryRoutes(
   const replies = new Map<Route, string[]>();
   await inParallel([...Map.groupBy(routes, ({ from }) => from)], parallel, async ([from, own]) => {
     const targets = own.flatMap((route, id) => {
-      const request = [`${portOf(route)}`, route.to ? "" : "srvr"];
+      const request = [`${portOf(route)}`, route.to || route.isPassive ? "" : "srvr"];
       return route.addresses.flatMap((address) => [`${id}`, address, ...request]);
     });
     const { output } = await runShell(
@@ -83,7 +84,7 @@ async function listen(
   { ssh, listeners, signal }: ShellOptions & { listeners: AsyncDisposableStack },
 ): Promise<number[]> {
   const script = withArguments(listenScript, [...ports].map(String));
-  const child = spawnShell(host, script, { ssh, stdin: "piped" });
+  const child = await spawnShell(host, script, { ssh, stdin: "piped", signal });
   const ready = Promise.withResolvers<number[]>();
   const closed = new AbortController();
   const onLine = (line: string): void => {

@@ -40,11 +40,11 @@ function serviceRoutes(
   from: InspectedHost,
   all: readonly InspectedHost[],
 ): Omit<Route, "from" | "addresses">[] {
-  return all.flatMap(({ host: to, identity, servicePort: port }) => {
+  return all.flatMap(({ host: to, identity, servicePort: port, isPortGuessed }) => {
     if (port === undefined || identity === from.identity) return [];
     // While the program runs somewhere, a listener could attract its clients, or block its failover.
     const isPassive = all.some(({ usedPorts }) => usedPorts.includes(port));
-    return [{ to, name: to.name, port, isService: true, isPassive }];
+    return [{ to, name: to.name, port, isService: true, isPortGuessed, isPassive }];
   });
 }
 
@@ -111,7 +111,10 @@ function* checkService(connections: readonly Connection[]): Generator<Finding> {
     "firewall",
     `${sources(blocked)} cannot connect to TCP port ${portsOf(blocked)} of your program, ` +
       "so clients may get no service while this host leads",
-    firewallAdvice(portsOf(blocked)),
+    firewallAdvice(portsOf(blocked)) +
+      (blocked[0]!.isPortGuessed
+        ? "; ignore this if clients use another port than the health check"
+        : ""),
   );
 }
 

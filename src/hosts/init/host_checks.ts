@@ -47,6 +47,7 @@ export function checkHost(host: InspectedHost, all: readonly InspectedHost[]): F
   return [
     ...checkSystem(host),
     ...checkResources(host),
+    ...checkDirectories(host),
     // Units do not run as the user who logs in.
     ...host.usesUnits ? [] : checkUser(host, all),
     ...checkZooKeeper(host),
@@ -159,20 +160,29 @@ function* checkFileSystems(
   }
 }
 
-function* checkUser(
-  { uid, user, changesUser, needsNoCommand, unwritable, storageDir }: InspectedHost,
-  all: readonly InspectedHost[],
-): Findings {
+/** Root creates the directories of units. But the user who logs in receives the installation, unless it is a package. */
+function* checkDirectories(host: InspectedHost): Findings {
+  const { user, unwritable, usesUnits, homeDir } = host;
   const topmost = unwritable.filter((path) =>
-    !unwritable.some((other) => path.startsWith(`${other}/`))
+    usesUnits
+      ? path === homeDir && !host.package
+      : !unwritable.some((other) => path.startsWith(`${other}/`))
   );
   for (const path of topmost) {
     yield error(
       "unwritable",
       `the user ${user} cannot write to ${path}`,
-      `run as root: install -d -o ${user} ${quoted(path)}`,
+      path === homeDir && (host.isInstalled || host.host.isLocal)
+        ? `run as root: chown -R ${user} ${quoted(path)}`
+        : `run as root: install -d -o ${user} ${quoted(path)}`,
     );
   }
+}
+
+function* checkUser(
+  { uid, changesUser, needsNoCommand, storageDir }: InspectedHost,
+  all: readonly InspectedHost[],
+): Findings {
   if (uid === 0 && !changesUser && !needsNoCommand) {
     yield warning("root-user", "your commands will run as root", "prefer an unprivileged user");
   }
@@ -215,7 +225,7 @@ function* checkHostCopy(host: InspectedHost): Findings {
 }
 
 function* checkApache(host: InspectedHost): Findings {
-  const { server, hasZooKeeperHome, hasJava, hidden, usesUnits } = host;
+  const { server, hasZooKeeperHome, hasJava, hidden, denied, serverUser } = host;
   if (!server?.isShipped || hasZooKeeperHome) yield* checkHostCopy(host);
   if (!hasJava) {
     yield error(
@@ -226,10 +236,23 @@ function* checkApache(host: InspectedHost): Findings {
     );
   }
   for (const variable of ["ZOOKEEPER_HOME", "JAVA_HOME"] as const) {
-    if (!usesUnits || !hidden.includes(variable)) continue;
+    if (variable === "ZOOKEEPER_HOME" && server?.isShipped && !hasZooKeeperHome) continue;
+    const file = denied.get(variable);
+    if (file !== undefined) {
+      const [, directory] = /^(\/[^/]+\/.+)\/(?:bin|lib)\/[^/]+$/.exec(file) ?? [];
+      yield error(
+        "sandbox",
+        `ZooKeeper runs as the user ${serverUser}, who cannot ${
+          variable === "JAVA_HOME" ? "run" : "read"
+        } ${file}`,
+        `give all users the permission for it and its parents` +
+          (directory ? `: \`chmod -R a+rX ${quoted(`${directory}/`)}\`` : ""),
+      );
+    }
+    if (!hidden.has(variable)) continue;
     yield error(
       "sandbox",
-      `the user masterd cannot read ${variable} in its daemon unit, which hides /home, /root and /tmp`,
+      `the user ${serverUser} cannot read ${variable} in its daemon unit, which hides /home, /root and /tmp`,
       `copy it to ${PLACES[variable]}, run \`chmod -R a+rX ${PLACES[variable]}\`, ` +
         exportAdvice(variable, host),
     );
@@ -276,13 +299,17 @@ export function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]
   for (const name of viewer.names) {
     const target = all.find(({ host }) => host.name === name);
     const addresses = addressesOf(name, viewer);
-    const remedy = `write "${target?.addresses[0] ?? "ADDRESS"} ${name}" into /etc/hosts`;
+    const remedy = () =>
+      `write "${
+        target && bestAddress(target, { viewer, all }) || "ADDRESS"
+      } ${name}" into /etc/hosts`;
+    const shared = target && addresses.find((one) => isShared(one, all));
     if (isLoopback(name)) {
       if (all.length > 1) {
         yield error("host-name", `${name} is a different machine on each host`, "use a host name");
       }
     } else if (addresses.length === 0) {
-      yield error("host-name", `cannot resolve ${name}`, `add it to DNS, or ${remedy}`);
+      yield error("host-name", `cannot resolve ${name}`, `add it to DNS, or ${remedy()}`);
     } else if (addresses.some(isLoopback) && target?.identity === viewer.identity) {
       yield {
         name: "host-name",
@@ -290,16 +317,48 @@ export function* checkNames(viewer: InspectedHost, all: readonly InspectedHost[]
         sentence: `its own name resolves to ${addresses.find(isLoopback)}`,
         advice: "masterd and ZooKeeper listen on all addresses, and your command should, too",
       };
+    } else if (shared !== undefined) {
+      const message = `${name} resolves to ${shared}, which several hosts have`;
+      // Doctor repeats only the second, because a host still reaches itself.
+      yield error(
+        target!.identity === viewer.identity ? "own-name" : "host-name",
+        message,
+        remedy(),
+      );
     } else if (target !== undefined && !addresses.some((one) => target.addresses.includes(one))) {
       const message = `${name} resolves to ${
         listed(addresses)
       }, which is not an address of that host`;
-      if (isWrongAddress(addresses, all)) yield error("host-name", message, remedy);
+      if (isWrongAddress(addresses, all)) yield error("host-name", message, remedy());
       else if (target.addresses.length > 0) {
-        yield warning("host-name", message, `unless NAT forwards it, ${remedy}`);
+        yield warning("host-name", message, `unless NAT forwards it, ${remedy()}`);
       }
     }
   }
+}
+
+/** Such as that of a NAT interface, or of a bridge for containers. It leads each of these hosts to itself. */
+function isShared(address: string, all: readonly InspectedHost[]): boolean {
+  const owners = all.filter(({ addresses }) => addresses.includes(address));
+  return owners.some(({ identity }) => identity !== owners[0]!.identity);
+}
+
+/** Prefers the address that other hosts use for it, and then the one that is most like an own one of the viewer. */
+function bestAddress(
+  target: InspectedHost,
+  { viewer, all }: { viewer: InspectedHost; all: readonly InspectedHost[] },
+): string | undefined {
+  const ownOf = ({ addresses, virtualIps = [] }: InspectedHost): string[] =>
+    addresses.filter((one) =>
+      !isShared(one, all) && !virtualIps.some(({ address }) => address === one)
+    );
+  const nearby = ownOf(viewer);
+  const likeness = (address: string): number =>
+    all.some((host) => addressesOf(target.host.name, host).includes(address)) ? 100 : Math.max(
+      0,
+      ...nearby.map((near) => [...address].findIndex((char, index) => char !== near[index])),
+    );
+  return ownOf(target).sort((one, other) => likeness(other) - likeness(one))[0];
 }
 
 /** Whether addresses that the named host does not have lead to another host of the cluster, or to the caller itself. */

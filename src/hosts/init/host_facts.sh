@@ -8,17 +8,22 @@ is_remote() { # PATH
   type=$(df --output=fstype -- "$(existing "$1")" 2>/dev/null | tail -n 1)
   [[ $type =~ ^(nfs|cifs|smb|ceph|afs|lustre|gpfs|beegfs|fuse) && ! $type =~ fuseblk|overlay ]]
 }
+may_be_root() { ((EUID == 0)) || sudo -n -k true 2>/dev/null; }
 refuse() { exit 1; }
 # Container nodes came with ZooKeeper 3.5. The names of classes in a jar are not compressed.
 is_old() { [[ ${1##*/} = *-3.[0-4].* ]] || { grep -qs QuorumPeerMain "$1" && ! grep -qs ContainerManager "$1"; }; }
-check_sandbox() { # VARIABLE FILE
-  local hidden='^/(home|root|run/user|tmp|var/tmp)/'
-  if [[ $2 =~ $hidden || $(readlink -f -- "$2") =~ $hidden ]]; then
-    fact hidden "$1"
-  elif [[ $(setpriv --reuid masterd --regid masterd --init-groups bash -pc "[[ -r \$0 ]] || echo no" "$2" 2>/dev/null </dev/null) ]]; then
-    fact hidden "$1"
-  fi
+# A user who does not exist yet will have the rights of nobody.
+as_server() { # COMMAND...
+  local call=(setpriv --reuid 65534 --regid 65534 --clear-groups)
+  ! id "$server_user" &>/dev/null || call=(setpriv --reuid "$server_user" --regid "$(id -g "$server_user")" --init-groups)
+  ((EUID == 0)) || call=(sudo -n "${call[@]}")
+  (cd / && timeout 30 "${call[@]}" env "$@") </dev/null &>/dev/null
 }
+is_hidden() { # FILE
+  local hidden='^/(home|root|run/user|tmp|var/tmp)/'
+  [[ $has_sandbox ]] && [[ $1 =~ $hidden || $(readlink -f -- "$1") =~ $hidden ]]
+}
+runs_java() { [[ $1 ]] && ! is_hidden "$1" && { [[ -z $is_tested ]] || as_server "$1" -version; }; } # FILE
 echo
 fact time "$(date +%s)"
 fact identity "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net) $(uname -n)"
@@ -37,14 +42,16 @@ wait "${lookups[@]}"
 grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while TMOUT=0 read -r _ address _; do fact port "${address#*:}"; done
 for directory in "${directories[@]}"; do
   parent=$(existing "$directory")
-  [[ -d $parent && -w $parent ]] || fact unwritable "$directory"
+  [[ ! -d $parent || ! -w $parent ]] || continue
+  # The deployment creates it.
+  [[ -d $parent && ! -e $home && $directory/ == "$home"/* ]] && may_be_root || fact unwritable "$directory"
 done
 parent=$(realpath -m -- "$home")
 while parent=${parent%/*} && [[ $parent ]]; do
   [[ ! -e $parent || $(stat -c %A -- "$parent") == *[xt] ]] || fact private-parent "$parent"
 done
 for directory in "${data_dirs[@]}"; do ! is_remote "$directory" || fact remote-data "$directory"; done
-if ((EUID != 0)) && is_remote ~/.config/systemd/user && ! sudo -n -k true 2>/dev/null; then
+if is_remote ~/.config/systemd/user && ! may_be_root; then
   fact remote-units ~/.config/systemd/user
 fi
 for program in "${programs[@]}"; do (require_program "$program") || fact missing "$program"; done
@@ -55,7 +62,20 @@ fact profile "$profile"
 java=${JAVA_HOME:+$JAVA_HOME/bin/}java
 (require_program "$java") || java=java
 [[ -z ${ZOOKEEPER_HOME:-} ]] || fact zookeeper-home yes
-(require_program "$java") && fact java yes && check_sandbox JAVA_HOME "$(command -v "$java")"
+server_user=${server[1]:-} has_sandbox=${server[1]:-} is_tested=
+[[ $server_user || -z ${server[0]:-} ]] || ((EUID != 0)) || server_user=$(stat -L -c %U -- "$home" 2>/dev/null)
+if [[ $server_user && $server_user != @(root|UNKNOWN) && -d /run/systemd/system ]] && may_be_root; then
+  as_server true && is_tested=yes
+elif [[ $server_user != masterd ]]; then
+  # The scripts and user units run the server as this user.
+  has_sandbox=
+fi
+fact server-user "$server_user"
+if (require_program "$java"); then
+  fact java yes
+  java=$(command -v "$java")
+  runs_java "$java" || runs_java "$(command -v java)" || fact "$(is_hidden "$java" && echo hidden || echo denied)" JAVA_HOME "$java"
+fi
 jars=("${debian_library%.jar}"{-[0-9]*,}.jar)
 [[ ${ZOOKEEPER_HOME:-$debian_home} = "$debian_home" || $ZOOKEEPER_HOME = "$debian_home/" ]] ||
   jars=("$ZOOKEEPER_HOME"/lib/{,../}zookeeper{-[0-9]*,}.jar)
@@ -63,7 +83,11 @@ for jar in "${jars[@]}"; do [[ ! -e $jar ]] || break; done
 if [[ -e $jar ]]; then
   if is_old "$jar"; then fact apache old; else fact apache installed; fi
   fact jar "$jar"
-  check_sandbox ZOOKEEPER_HOME "$jar"
+  if is_hidden "$jar"; then
+    fact hidden ZOOKEEPER_HOME "$jar"
+  elif [[ $is_tested ]] && ! as_server head -c 1 "$jar"; then
+    fact denied ZOOKEEPER_HOME "$jar"
+  fi
 elif [[ -n ${ZOOKEEPER_HOME:-} ]]; then
   fact apache invalid home
 fi

@@ -38,6 +38,8 @@ export interface HostNeeds {
   }[];
   /** The port on which clients reach the program while this host leads. */
   readonly servicePort?: number;
+  /** It is only that of the health check. */
+  readonly isPortGuessed?: boolean;
   /** Where its ZooKeeper server writes. */
   readonly dataDirs?: readonly string[];
   /** The ZooKeeper servers that they use, if the cluster has none of its own. */
@@ -58,6 +60,8 @@ export interface HostNeeds {
     readonly isSecure?: boolean;
     /** Whether this masterd brings Apache ZooKeeper with it. */
     readonly isShipped?: boolean;
+    /** Who runs it in the sandbox of a system unit. Absent if that is the owner of the installation. */
+    readonly user?: string;
   };
   /** The storage, if it is a directory and the host has a master. */
   readonly storageDir?: string;
@@ -83,6 +87,7 @@ export async function readHostFacts(
     watchdog,
     fenceAgent,
     dataDirs = [],
+    server,
   }: HostNeeds,
   { ssh, signal }: ShellOptions,
 ): Promise<HostFacts | HostFailure> {
@@ -95,6 +100,7 @@ export async function readHostFacts(
     files,
     fence: [fenceAgent ?? "", AGENT_DIRECTORIES],
     "data_dirs": dataDirs,
+    server: server && server.kind !== "embedded" ? [server.kind, server.user ?? ""] : [],
     watchdog: watchdog
       ? [watchdog.path, sysfsDirectoryOf(watchdog.path), ipmiDirectoryOf(watchdog.path) ?? ""]
       : [],
@@ -119,6 +125,8 @@ export function parseFacts(
   };
   const one = (name: string) => all(name)[0] ?? "";
   const words = (text: string): string[] => text.match(/\S+/g) ?? [];
+  const files = (name: string): Map<string, string> =>
+    new Map(all(name).map((line) => [words(line)[0]!, line.replace(/^\S+ /, "")]));
   const timeMs = 1000 * Number(one("time"));
   const [blocks, blockSize] = words(one("free"));
   return {
@@ -132,7 +140,11 @@ export function parseFacts(
     clockOffsetMs: timeMs - Math.min(Math.max(timeMs, calledMs), answeredMs),
     freeBytes: Number(blocks) * Number(blockSize),
     addresses: words(one("addresses")),
-    resolved: new Map(all("name").map(words).map(([name, ...addresses]) => [name!, addresses])),
+    // A host without IPv4 gets such addresses as ::ffff:127.0.1.1.
+    resolved: new Map(
+      all("name").map((line) => words(line.replace(/ ::ffff:(?=\d+\.)/gi, " ")))
+        .map(([name, ...addresses]) => [name!, [...new Set(addresses)]]),
+    ),
     usedPorts: all("port").map((port) => parseInt(port, 16)),
     unwritable: all("unwritable"),
     /** The directories of ZooKeeper that are on a network file system. */
@@ -158,8 +170,11 @@ export function parseFacts(
         "absent" as const,
     /** According to the name of its jar. */
     apacheVersion: /zookeeper-(\d+(?:\.\d+)+)[^/]*$/.exec(one("jar"))?.[1],
-    /** JAVA_HOME or ZOOKEEPER_HOME, if the user of the packages cannot read that program in its sandbox. */
-    hidden: all("hidden"),
+    serverUser: one("server-user"),
+    /** The files of JAVA_HOME or ZOOKEEPER_HOME that the sandbox of the server hides. */
+    hidden: files("hidden"),
+    /** Those that its user cannot use. */
+    denied: files("denied"),
     /** A parent of the installation that not all users can enter. */
     privateParent: all("private-parent").at(0),
     /** The file that a login shell reads. */

@@ -11,6 +11,7 @@ import {
   type Host,
   listedMasters,
 } from "../host.ts";
+import { SERVER_USER } from "../units/unit_file.ts";
 import type { HostNeeds } from "./host_facts.ts";
 import { findShippedJars } from "../../zookeeper_daemon/shipped_jars.ts";
 import { guardedProcess } from "../../supervisor/command_options.ts";
@@ -28,7 +29,13 @@ export const TOOLS: ReadonlyMap<string, string> = new Map([
 /** What a configuration needs from each of its hosts. */
 export async function hostNeeds(
   configuration: Configuration,
-  options: { homeDir: string; clientPort: number; package?: InstalledPackage; usesUnits?: boolean },
+  options: {
+    homeDir: string;
+    clientPort: number;
+    package?: InstalledPackage;
+    usesUnits?: boolean;
+    hasPackageUser?: boolean;
+  },
 ): Promise<HostNeeds[]> {
   const { homeDir, clientPort } = options;
   const { confDir, env, highAvailability, jobmanager, taskmanager, zookeeper } = configuration;
@@ -100,6 +107,7 @@ export async function hostNeeds(
         ...server ? serverPorts(server.id) : [],
       ],
       servicePort: masters.some(isHere) ? servicePortOf(configuration) : undefined,
+      isPortGuessed: configuration.service.address?.port === undefined,
       dataDirs: server &&
         [
           dataDir ?? join(homeDir, "state", `zookeeper-${server.id}`),
@@ -122,6 +130,7 @@ export async function hostNeeds(
           kind: isEnsemble || isSecure ? "apache" : zookeeper.server,
           isInEnsemble: isEnsemble,
           isShipped,
+          user: isSecure ? SERVER_USER : options.hasPackageUser ? "masterd" : undefined,
         },
       storageDir,
     };
@@ -135,7 +144,11 @@ export function servicePortOf(
   // Another host in the address is a proxy, which may use any port of the masters.
   if (!virtualIps?.length) return address?.host.includes(OWN_HOST) ? address.port : undefined;
   const check = jobmanager.command?.ready;
-  return address?.port ?? (check?.kind === "tcp" ? check.port : undefined);
+  if (address?.port !== undefined || check?.kind !== "http") {
+    return address?.port ?? (check?.kind === "tcp" ? check.port : undefined);
+  }
+  const { port, protocol } = new URL(check.url);
+  return Number(port || (protocol === "https:" ? 443 : 80));
 }
 
 /** The program or file, unless the deployment copies it to the host. */

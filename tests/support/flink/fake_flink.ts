@@ -32,6 +32,7 @@ export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = t
     "bin/taskmanager.sh",
     "#!/bin/sh",
     "for word; do case $word in taskmanager.resource-id=*) file=registered/${word#*=} ;; esac; done",
+    '[ "${FLINK_CONF_DIR##*/}" = conf ] || cd "$FLINK_CONF_DIR"',
     `trap 'rm "$file"; exit 143' TERM`,
     'mkdir -p registered && touch "$file"',
     "while :; do sleep 0.2; done",

@@ -34,8 +34,9 @@ const job = {
   state: "RUNNING",
   tasks: { running: 1, total: 1 },
 };
-/** Each fake TaskManager has a file with its ID. */
-const taskManagers = () => existsSync("registered") ? readdirSync("registered") : [];
+/** Each fake TaskManager has a file with its ID. Those of a second configuration have it in that directory. */
+const registry = `${Deno.env.get("FLINK_CONF_DIR")!.replace(/.*\/conf$/, ".")}/registered`;
+const taskManagers = () => existsSync(registry) ? readdirSync(registry) : [];
 const ROUTES: Record<string, unknown> = {
   get "/jobs/overview"() {
     const failed = { jid: "2", name: "broken", state: "FAILED" };

@@ -394,6 +394,8 @@ async function validate(
     isIncomplete: loaded.problems.length > 0,
     // checkHosts() warns of it.
     acceptsTakenAddress: true,
+    // The masters of program units run as root.
+    skipsCapabilities: configuration.jobmanager.command?.units !== undefined,
   });
   const withoutPlace = ({ key, message }: Problem) => ({ key, message });
   const warnings = [...loaded.warnings, ...preflight.warnings].map(withoutPlace)
@@ -402,12 +404,13 @@ async function validate(
   for (const { key, message } of warnings) options.warned.add(`${key} ${message}`);
   const problems = [...loaded.problems, ...preflight.problems];
   if (problems.length > 0) throw new ConfigError(problems.map(withoutPlace));
-  const usesUnits = usesPackageUser(options) ||
+  const hasPackageUser = usesPackageUser(options);
+  const usesUnits = hasPackageUser ||
     configuration.jobmanager.command?.units !== undefined;
   return {
     configuration,
     masters: await listedMasters(configuration),
-    needs: await hostNeeds(configuration, { ...options, usesUnits }),
+    needs: await hostNeeds(configuration, { ...options, usesUnits, hasPackageUser }),
   };
 }
 

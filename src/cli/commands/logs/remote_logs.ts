@@ -2,7 +2,7 @@ import { abandonAfter, abortable } from "../../../base/async/abortable.ts";
 import { EXIT_SSH_FAILED } from "../../../base/exit_codes.ts";
 import { ownProgram, programDirOf } from "../../../os/own_program.ts";
 import type { Host } from "../../../hosts/host.ts";
-import { spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
+import { lastWords, spawnShell, type SshSettings, stopShell } from "../../../hosts/ssh.ts";
 import { quoted } from "../../../base/text/shell_word.ts";
 import { readLines } from "../../../base/text/lines.ts";
 import type { Directories } from "../../configuration_files.ts";
@@ -25,17 +25,24 @@ export async function readRemoteLogs(
 ): Promise<void> {
   const { host, ssh } = remote;
   // Standard input stays open until the call ends, see remoteScript().
-  const child = spawnShell(host, remoteScript(remote, selection), { ssh, stdin: "piped" });
+  const child = await spawnShell(host, remoteScript(remote, selection), {
+    ssh,
+    stdin: "piped",
+    signal,
+  });
   const read = async () => {
     const errors = new Response(child.stderr).text();
+    let said = "";
     for await (const json of readLines(child.stdout)) {
       const line = parseLogLine(json, host.name);
       if (line !== undefined) show(line);
+      else said = json.trim() || said;
     }
     const { success, code } = await child.status;
     if (success) return;
     if (code === EXIT_SSH_FAILED) ssh.onFailure?.();
-    const reason = (await errors).trim().split("\n").at(-1) || `ssh exited with code ${code}`;
+    const reason = lastWords({ code, output: [said], errors: (await errors).split("\n") }) ||
+      `ssh exited with code ${code}`;
     throw new Error(
       printable(reason.replace(/^masterd: (?:Cannot read the logs of localhost: )?/, "")),
     );

@@ -6,6 +6,7 @@ import {
   type InspectedHost,
 } from "../../../../src/hosts/init/host_checks.ts";
 import { parseFacts } from "../../../../src/hosts/init/host_facts.ts";
+import { isLoopback } from "../../../../src/net/locality.ts";
 
 function healthy(name: string, address: string): InspectedHost {
   return {
@@ -39,7 +40,9 @@ function healthy(name: string, address: string): InspectedHost {
     hasZooKeeperHome: false,
     apache: "installed",
     apacheVersion: "3.9.4",
-    hidden: [],
+    serverUser: "masterd-zookeeper",
+    hidden: new Map(),
+    denied: new Map(),
     profile: "/root/.bash_profile",
     isInstalled: false,
     serverIds: [1],
@@ -92,8 +95,22 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
   ["ZooKeeper 3.8.0", { apacheVersion: "3.8.0" }, /^note: ZooKeeper 3\.8\.0 can lose state/],
   ["a single ZooKeeper 3.8.0", { apacheVersion: "3.8.0", server: { id: 1, kind: "apache" } }],
   ["a ZooKeeper of unknown version", { apacheVersion: undefined }],
-  ["a hidden ZooKeeper", { hidden: ["ZOOKEEPER_HOME"], usesUnits: true }, /^error: .*copy it to/],
-  ["a ZooKeeper in /home, but no sandbox", { hidden: ["ZOOKEEPER_HOME"] }],
+  [
+    "a hidden ZooKeeper",
+    { hidden: new Map([["ZOOKEEPER_HOME", "/home/z"]]) },
+    /^error: .*copy it to/,
+  ],
+  [
+    "a private Java",
+    { denied: new Map([["JAVA_HOME", "/opt/java/bin/java"]]) },
+    /^error: .*masterd-zookeeper, who cannot run .*chmod -R a\+rX \/opt\/java\/`$/,
+  ],
+  ["units, and no access to the logs", { usesUnits: true, unwritable: ["/m/log"] }],
+  [
+    "units, and no access to its directory",
+    { usesUnits: true, unwritable: ["/m"] },
+    /^error: .*install -d/,
+  ],
   ["no tar", { missingPrograms: ["tar"] }, /^error: .*dnf install tar/],
   ["the embedded server", { server: { id: 1, kind: "auto" }, apache: "absent", hasJava: false }],
   ["data of another server", { serverIds: [0] }, /^warning: .*state\/zookeeper-0/],
@@ -113,6 +130,29 @@ for (const [what, change, expected] of CASES) {
     if (expected) assert.match(formatFinding(findings[0]!), expected);
   });
 }
+
+Deno.test("an address that several hosts have is neither advised nor accepted", () => {
+  const findingsFor = (addresses: string[]): string => {
+    const [a, b] = [healthy("a", "10.0.0.1"), {
+      ...healthy("b", "10.0.0.2"),
+      ...resolving(addresses),
+    }];
+    const all = [
+      { ...a, addresses: ["10.0.2.15", "192.168.5.1", "10.0.0.1"], ...resolving(["127.0.1.1"]) },
+      { ...b, addresses: ["10.0.2.15", "10.0.0.2"] },
+    ];
+    return checkHost(all[1]!, all).map(formatFinding).join();
+  };
+  assert.match(findingsFor([]), /^error: cannot resolve a.*"10\.0\.0\.1 a"/);
+  assert.match(findingsFor(["10.0.2.15"]), /^error: .*several hosts have; write "10\.0\.0\.1 a"/);
+});
+
+Deno.test("mapped addresses count as those of IPv4", () => {
+  const line = "masterd-fact name b ::ffff:127.0.1.1 127.0.1.1 fd00::1";
+  const { resolved } = parseFacts([line], { calledMs: 0, answeredMs: 0 });
+  assert.deepEqual(resolved.get("b"), ["127.0.1.1", "fd00::1"]);
+  assert.deepEqual(["::ffff:127.0.1.1", "::ffff:10.0.0.1"].map(isLoopback), [true, false]);
+});
 
 Deno.test("parseFacts() takes the version of ZooKeeper from the name of its jar only", () => {
   const versionOf = (jar: string) =>
