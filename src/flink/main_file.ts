@@ -11,7 +11,7 @@ import type { GivenSetting } from "../config/setting_resolver.ts";
 import { type MainFile, readMainFile } from "../config/sources.ts";
 import { decodeConfText } from "../config/syntax/conf_text.ts";
 import type { FlinkVersion } from "./distribution.ts";
-import { type FlinkEntry, readConfigYaml, readFlinkConf } from "./file_formats.ts";
+import { type FlinkEntry, readConfigYaml, readFlinkConf } from "../config/syntax/flink_formats.ts";
 
 export interface FlinkFile {
   /** By masterd's rules. */

@@ -236,7 +236,8 @@ with_sudo() {
   done
   run "echo 'masterd.jobmanager.ready-timeout: 77 s' >>conf/flink-conf.yaml"
   for command in deploy-cluster reload 'rolling-restart --zookeeper' logs; do logs_in_once "./masterd ${command}"; done
-  run '{ cat masterd; echo; } >~/masterd; chmod u+x ~/masterd'
+  # Another build, which differs in one message.
+  run 'sed s/Unpacked/unpacked/ masterd >~/masterd; chmod u+x ~/masterd; ! cmp -s masterd ~/masterd'
   logs_in_once './masterd upgrade ~/masterd'
   is_healthy
   logs_in_once './masterd doctor'

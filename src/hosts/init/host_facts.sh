@@ -44,7 +44,8 @@ for directory in "${directories[@]}"; do
   parent=$(existing "$directory")
   [[ ! -d $parent || ! -w $parent ]] || continue
   # The deployment creates it.
-  [[ -d $parent && ! -e $home && $directory/ == "$home"/* ]] && may_be_root || fact unwritable "$directory"
+  if [[ -d $parent && ! -e $home && $directory/ == "$home"/* ]] && may_be_root; then continue; fi
+  fact unwritable "$directory"
 done
 parent=$(realpath -m -- "$home")
 while parent=${parent%/*} && [[ $parent ]]; do

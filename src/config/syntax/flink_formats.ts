@@ -14,9 +14,9 @@ import {
   visit,
   type YAMLMap,
 } from "yaml";
-import type { Problem } from "../base/config_error.ts";
-import { decodeText } from "../base/text/text_file.ts";
-import { NOT_UTF8 } from "../config/syntax/conf_text.ts";
+import type { Problem } from "../../base/config_error.ts";
+import { decodeText } from "../../base/text/text_file.ts";
+import { NOT_UTF8 } from "./conf_text.ts";
 
 export interface FlinkEntry {
   /** Undefined for a list, or another value that is no text. */
@@ -37,7 +37,7 @@ const NOT_PRINTABLE = /[^\t\n\r\x20-\x7e\x85\xa0-\ud7ff\ue000-\ufffd\u{10000}-\u
 
 /** flink-conf.yaml is no YAML for Flink: it splits each line, and skips those that have no value. */
 export function readFlinkConf(bytes: Uint8Array): FlinkReading {
-  // deno-lint-ignore no-control-regex -- these are the blanks of Java
+  // Java trims only control characters and spaces.
   const trim = (text: string): string => /[^\0- ](?:.*[^\0- ])?/s.exec(text)?.[0] ?? "";
   const entries = new Map<string, FlinkEntry>();
   const lines = new TextDecoder("utf-8", { ignoreBOM: true }).decode(bytes).split(/\r\n?|\n/);
