@@ -4,6 +4,9 @@ import type { Configuration } from "../config/configuration.ts";
 import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import type { ZooServer } from "../config/zoo_cfg/server_address.ts";
 import { localHostTest } from "../config/local_host.ts";
+import { abandonAfter } from "../base/async/abortable.ts";
+import { isSilent } from "../diagnosis/rules/silent_hosts.ts";
+import { connect } from "../net/connect.ts";
 import { surveyQuorum } from "../diagnosis/ensemble/survey.ts";
 import { usedServerIds } from "../zookeeper_daemon/next_start.ts";
 import { configuredServers, type Host } from "./host.ts";
@@ -24,6 +27,7 @@ export interface PeerPorts {
 
 /** Linux repeats a lost SYN after one second. */
 const CONNECT_LIMIT_S = 3;
+const SSH_PROBE_MS = 500;
 export const HOST_LIMIT_MS = 20_000;
 
 /**
@@ -36,26 +40,45 @@ export async function tryRunningRoutes<T extends Route>(
     isSuspect?: (one: T & Connection) => boolean;
   },
 ): Promise<(T & Connection)[]> {
-  const tryAll = async (): Promise<(T & Connection)[]> =>
-    (await tryRoutes(routes.map((route) => ({ ...route, isPassive: true })), {
+  const tryAll = async <R extends Route>(all: readonly R[]): Promise<(R & Connection)[]> =>
+    (await tryRoutes(all.map((route) => ({ ...route, isPassive: true })), {
       ssh: { ...ssh, timeoutMs: HOST_LIMIT_MS, onFailure: undefined },
       limitSeconds: CONNECT_LIMIT_S,
       signal,
-    })).map(({ result }, index) => ({ ...routes[index]!, result }));
+    })).map(({ result }, index) => ({ ...all[index]!, result }));
   const needsProof = (one: T & Connection): boolean => one.result === "blocked" || isSuspect(one);
-  const first = await tryAll();
+  const first = await tryAll(routes);
   if (!first.some(needsProof)) return first;
-  const second = await tryAll();
+  // A daemon that hangs accepts nothing once its queue is full, also from its own host.
+  const inward = Map.groupBy(
+    first.filter(({ to, result }) => to && result === "blocked"),
+    ({ name, port }) => `${name} ${port}`,
+  ).values().map(([one]) => ({ ...one!, from: one!.to!, addresses: ["localhost"] })).toArray();
+  const both = await tryAll([...routes, ...inward]);
+  const [second, own] = [both.slice(0, routes.length), both.slice(routes.length)];
+  const hangs = ({ name, port }: Route): boolean =>
+    own.some((one) => one.name === name && one.port === port && one.result === "blocked");
   const runs = (name: string): boolean =>
     second.some(({ from, name: to, result }) =>
       from.name === name && result !== "unknown" ||
       to === name && ["open", "refused"].includes(result)
     );
   return second.map((one, index) =>
-    !needsProof(one) || needsProof(first[index]!) && runs(one.name)
+    !needsProof(one) || needsProof(first[index]!) && runs(one.name) && !hangs(one)
       ? one
       : { ...one, result: "unknown" }
   );
+}
+
+/** Whether a host whose daemons are silent runs nevertheless, as behind a firewall that admits only SSH. */
+export async function acceptsSsh(
+  { name: hostname, sshPort: port = 22 }: Host,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const limit = { act: "Connecting", timeoutMs: SSH_PROBE_MS, signal };
+  return await abandonAfter(async (signal) => {
+    (await connect({ hostname, port }, { signal })).close();
+  }, limit).then(() => true, () => false);
 }
 
 /** The servers of conf/zoo.cfg, if there are several, and the cluster uses them. Other checks report an invalid file. */
@@ -81,7 +104,7 @@ export async function ownServers(
   }
 }
 
-export function peerRoutes(from: readonly OwnServer[], to = from): Route[] {
+export function routesBetween(from: readonly OwnServer[], to = from): Route[] {
   return from.flatMap(({ host: source }) =>
     to.filter(({ host }) => host.key !== source.key).flatMap(({ host, peerPort, electionPort }) =>
       [peerPort, electionPort].map((port) => ({
@@ -112,8 +135,13 @@ export async function readPeerPorts(
     limitMs: 1000 * CONNECT_LIMIT_S,
     signal,
   });
-  const servers = all.filter((_, index) => states[index]!.state.kind === "serving");
-  const routes = peerRoutes(servers.filter(({ host }) => host.isLocal || !isLocal), servers);
+  const mayServe = await Promise.all(
+    states.map(async ({ state }, index) =>
+      state.kind === "serving" || isSilent(state) && await acceptsSsh(all[index]!.host, signal)
+    ),
+  );
+  const servers = all.filter((_, index) => mayServe[index]);
+  const routes = routesBetween(servers.filter(({ host }) => host.isLocal || !isLocal), servers);
   return { servers, voterCount, connections: await tryRunningRoutes(routes, operation) };
 }
 

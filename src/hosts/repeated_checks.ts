@@ -18,10 +18,11 @@ import { isSameName } from "../diagnosis/text.ts";
 import { findMaintenance } from "../election/maintenance.ts";
 import { isLoopback } from "../net/locality.ts";
 import {
+  acceptsSsh,
   HOST_LIMIT_MS,
   type OwnServer,
   ownServers,
-  peerRoutes,
+  routesBetween,
   tryRunningRoutes,
 } from "./closed_ports.ts";
 import { configuredWorkers, distinctHosts, type Host, listedMasters } from "./host.ts";
@@ -67,7 +68,10 @@ export async function repeatHostChecks(
   const hosts = distinctHosts([...layout.masters, ...layout.servers.map(({ host }) => host)]);
   if (hosts.length < 2) return result;
   const found = new Map<Host, InspectedHost>();
-  await inParallel(hosts.filter((host) => isUp(host, snapshot)), ssh.parallel, async (host) => {
+  await inParallel(hosts, ssh.parallel, async (host) => {
+    // A host that is down or in maintenance has its own finding, which must not wait for SSH.
+    if (findMaintenance(snapshot.election.maintenance, host.name)) return;
+    if (!reacts(host, snapshot) && !await acceptsSsh(host, signal)) return;
     const names = namesFor(host, { layout, configuration });
     const needs = { host, homeDir, names, ports: [], directories: [], programs: [] };
     const facts = await readHostFacts(needs, { ssh: { ...ssh, timeoutMs: HOST_LIMIT_MS }, signal })
@@ -85,7 +89,9 @@ export async function repeatHostChecks(
   );
   // A wrong name would look like a firewall.
   const needs = inspected.filter(({ host }) => !nameProblems.some((one) => one.host === host.name))
-    .flatMap((from) => needsOf(from, { snapshot, layout, configuration, hasOwnMasters }));
+    .flatMap((from) =>
+      needsOf(from, { snapshot, layout, configuration, hasOwnMasters, inspected })
+    );
   const isTaken = ({ use, to, port, result }: Need & Connection): boolean =>
     use === "servers" && result === "open" &&
     layout.servers.some((one) => one.host === to && one.peerPort === port) &&
@@ -107,15 +113,14 @@ export async function repeatHostChecks(
   };
 }
 
-/** A host that is down or in maintenance has its own finding, which must not wait for SSH. */
-function isUp({ name }: Host, { masters, servers = [], election }: ClusterSnapshot): boolean {
+function reacts({ name }: Host, { masters, servers = [] }: ClusterSnapshot): boolean {
   const replies = [
     ...masters.filter(({ host }) => isSameName(host, name)).map(({ answer }) => answer),
     ...servers.filter((server) => isSameName(parsePlace(server.name).host, name)).map(({ state }) =>
       state
     ),
   ];
-  return !findMaintenance(election.maintenance, name) && replies.some((reply) => !isSilent(reply));
+  return replies.some((reply) => !isSilent(reply));
 }
 
 function modeAt(
@@ -145,7 +150,8 @@ function namesFor(
 /** The connections to daemons that run, which this host must be able to open after a failover. */
 function needsOf(
   viewer: InspectedHost,
-  { snapshot, layout, configuration, hasOwnMasters }: {
+  { snapshot, layout, configuration, hasOwnMasters, inspected }: {
+    inspected: readonly InspectedHost[];
     snapshot: ClusterSnapshot;
     layout: Layout;
     configuration: Configuration;
@@ -154,31 +160,51 @@ function needsOf(
 ): Need[] {
   const { host: from } = viewer;
   const isHere = ({ key }: Host): boolean => key === from.key;
+  const hostOf = (name: string): Host | undefined =>
+    inspected.find(({ host }) => isSameName(host.name, name))?.host;
   const need = (use: Need["use"], name: string, port: number | undefined): Need[] => {
     const addresses = addressesOf(name, viewer);
     const isOther = !isLoopback(name) &&
       !addresses.some((one) => isLoopback(one) || viewer.addresses.includes(one));
     return port && isOther
-      ? [{ use, from, name, port, addresses: addresses.length > 0 ? addresses : [name] }]
+      ? [{
+        use,
+        from,
+        to: hostOf(name),
+        name,
+        port,
+        addresses: addresses.length > 0 ? addresses : [name],
+      }]
       : [];
   };
+  // A daemon that is silent on a host that runs may be behind a firewall.
+  const servers = (snapshot.servers ?? []).map((server) => ({
+    ...server,
+    ...parsePlace(server.name),
+  }))
+    .filter((one) =>
+      !findMaintenance(snapshot.election.maintenance, one.host) &&
+      (modeOf(one) || isSilent(one.state) && hostOf(one.host))
+    );
   const serving = layout.servers.filter(({ host }) =>
-    isUp(host, snapshot) && modeAt(host, snapshot)
+    servers.some((one) => isSameName(one.host, host.name))
   );
+  const silent = snapshot.masters.filter(({ host, answer }) => isSilent(answer) && hostOf(host));
   const masters = hasOwnMasters
     ? answering(snapshot).filter(({ name, isListed }) =>
       isListed && !findMaintenance(snapshot.election.maintenance, name)
     )
     : [];
   const isMaster = layout.masters.some(isHere);
+  // Behind a proxy, the masters call each other at another address.
+  const callsMasters = hasOwnMasters && isMaster && !configuration.http.publicUrl;
   return [
-    ...peerRoutes(layout.servers.filter(({ host }) => isHere(host)), serving)
+    ...routesBetween(layout.servers.filter(({ host }) => isHere(host)), serving)
       .map((route): Need => ({ ...route, use: "servers" })),
-    ...(isMaster ? snapshot.servers ?? [] : []).filter(modeOf).map(({ name }) => parsePlace(name))
-      .flatMap(({ host, port }) => need("zookeeper", host, port)),
+    ...(isMaster ? servers : []).flatMap(({ host, port }) => need("zookeeper", host, port)),
+    ...(callsMasters ? silent : []).flatMap(({ host, port }) => need("masters", host, port)),
     ...masters.flatMap(({ host, port, status }) => [
-      // Behind a proxy, the masters call each other at another address.
-      ...isMaster && !configuration.http.publicUrl ? need("masters", host, port) : [],
+      ...callsMasters ? need("masters", host, port) : [],
       ...layout.workers.some(isHere) ? need("workers", host, status.node.rpcPort ?? undefined) : [],
       ...need("clients", host, servicePortOf(configuration)),
     ]),

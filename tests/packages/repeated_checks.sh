@@ -96,6 +96,16 @@ case_closed_peer_port() {
   open_ports
 }
 
+# As after `ufw allow ssh && ufw enable`. The host then looks dead to each new client.
+case_only_ssh() {
+  close_ports 3 drop '1-21, 23-65535'
+  says 'cannot connect to TCP port 2181 of host3' ./masterd doctor
+  said 'TCP port 8081 of host3'
+  not run ./masterd maintenance on host2
+  said 'cannot connect to port [23]888 of host3'
+  open_ports
+}
+
 case_closed_port_of_clients() {
   run ./masterd switchover --to host1:8081
   close_ports 2 drop 80

@@ -36,7 +36,10 @@ async function changeUnits(
     }
   };
   await calls.forEach(hosts, async (host, output) => {
-    const name = host.isLocal ? "" : `export MASTERD_DAEMON_HOST=${quoted(host.name)}; `;
+    // With the name, a removal leaves the program units to this command, which is logged in to the other hosts.
+    const name = host.isLocal && args[0] !== "remove-units"
+      ? ""
+      : `export MASTERD_DAEMON_HOST=${quoted(host.name)}; `;
     const skip = operation.skipsDevices || installation.environment[SKIP_FENCE_CHECK]
       ? `export ${SKIP_FENCE_CHECK}=1; `
       : "";

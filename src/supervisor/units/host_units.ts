@@ -267,16 +267,21 @@ export class HostUnits implements Survey {
       ? known.disk
       : blockSourceOf(isUnitStopped(unit) ? unit : await this.readMountUnit(name, signal));
     // Each time, because the boot can mount a file system of the host after the master has started.
-    if (source === undefined || await this.isDiskOfHost(source, signal)) return undefined;
+    if (source === undefined || await this.isDiskOfHost(source, { own: name, signal })) {
+      return undefined;
+    }
     this.system.rememberDisk(source, { path: mountPointOf(name) });
     return source;
   }
 
   /** Whether the device also has a file system that the boot has mounted. */
-  async isDiskOfHost(source: string, signal: AbortSignal): Promise<boolean> {
+  async isDiskOfHost(
+    source: string,
+    { own, signal }: { own: string; signal: AbortSignal },
+  ): Promise<boolean> {
     for (const path of this.system.findDisk(source)?.paths ?? []) {
       if (path === "/") return true;
-      if (this.listed.map(mountPointOf).includes(path)) continue;
+      if ([own, ...this.listed].map(mountPointOf).includes(path)) continue;
       const other = await this.readMountUnit(path, signal);
       if (blockSourceOf(other) && !/\bnoauto\b/.test(other.Options ?? "")) return true;
     }

@@ -5,11 +5,21 @@
  */
 
 import { blockSourceOf } from "./disk_identity.ts";
-import type { HostUnits } from "./host_units.ts";
 import type { Member, Survey } from "./members.ts";
 import { namedUnits, showUnits, type UnitProperties } from "./systemctl.ts";
 import { isBootTarget, isMount } from "./unit_name.ts";
 import type { UnlistedDisk } from "./unit_status.ts";
+import type { UnitSystem } from "./system.ts";
+
+/** What this needs of host_units.ts. */
+interface HostUnits {
+  readonly listed: readonly string[];
+  readonly members: readonly Member[];
+  readonly system: UnitSystem;
+  isPresent(member: Member): boolean;
+  isDiskOfHost(source: string, options: { own: string; signal: AbortSignal }): Promise<boolean>;
+  readMountUnit(name: string, signal: AbortSignal): Promise<UnitProperties>;
+}
 
 export class UnlistedDisks {
   /** The mounts that were examined, and are none of these disks. */
@@ -75,7 +85,9 @@ export class UnlistedDisks {
     const file = await host.readMountUnit(name, signal);
     if (file.What === undefined) return old && host.isPresent(old) ? old.disk : undefined;
     const source = blockSourceOf(file);
-    if (source === undefined || !/\bnoauto\b/.test(file.Options ?? "")) return undefined;
+    // A unit file needs no noauto to stay unmounted at boot.
+    const isAutomatic = file.SourcePath !== undefined && !/\bnoauto\b/.test(file.Options ?? "");
+    if (source === undefined || isAutomatic) return undefined;
     const show = (units: string[], names: string): Promise<UnitProperties[]> =>
       showUnits(units, { names, run: host.system.run, signal });
     const [{ RequiredBy, WantedBy } = {}] = await show([name], "RequiredBy,WantedBy");
@@ -85,7 +97,9 @@ export class UnlistedDisks {
         (await show(users, "UnitFileState")).some(({ UnitFileState }) =>
           UnitFileState === "enabled"
         );
-    return isMountedAtBoot || await host.isDiskOfHost(source, signal) ? undefined : source;
+    return isMountedAtBoot || await host.isDiskOfHost(source, { own: name, signal })
+      ? undefined
+      : source;
   }
 }
 

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
-import { describeQuorumRisk, type OwnServer, peerRoutes } from "../../../src/hosts/closed_ports.ts";
+import {
+  describeQuorumRisk,
+  type OwnServer,
+  routesBetween,
+} from "../../../src/hosts/closed_ports.ts";
 
 function serversOf(count: number): OwnServer[] {
   return [..."abcde"].slice(0, count).map((name, index) => ({
@@ -33,7 +37,7 @@ const CASES: [what: string, count: number, closed: RegExp, stopped: string, risk
 for (const [what, count, closed, stopped, expected] of CASES) {
   Deno.test(`describeQuorumRisk() judges ${what}`, () => {
     const servers = serversOf(count);
-    const connections = peerRoutes(servers).map((route) => ({
+    const connections = routesBetween(servers).map((route) => ({
       ...route,
       result: closed.test(`${route.from.name}>${route.name}:${route.port}`)
         ? "blocked" as const

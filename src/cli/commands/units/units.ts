@@ -138,7 +138,7 @@ export async function remove(context: CommandContext): Promise<number> {
   const keepsServers = context.options.flag("keep-zookeeper");
   if (context.options.flag("local")) {
     await removeUnits(await localSettings(context, configuration), { keepsServers });
-    // A caller on another host does the rest for all hosts.
+    // The caller does the rest for all hosts.
     if (context.environment.MASTERD_DAEMON_HOST) return EXIT_OK;
     return await runOperation(
       context,

@@ -42,6 +42,18 @@ case_later_disk() {
   end_later_group
 }
 
+# It needs no noauto.
+case_later_disk_with_unit_file() {
+  local unit=/etc/systemd/system/srv-data.mount
+  uninstall
+  on_both "printf '[Mount]\nWhat=/dev/shared\nWhere=/srv/data\n' >${unit} && systemctl daemon-reload"
+  later_group
+  run ./masterd switchover
+  moves_to 2
+  end_later_group
+  on_both "rm ${unit} && systemctl daemon-reload"
+}
+
 case_busy_later_disk() {
   later_group
   start_stranger /srv/data
