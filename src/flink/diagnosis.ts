@@ -31,10 +31,15 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
   rule({
     name: "merged-clusters",
     severity: "critical",
-    when: ({ unlisted = [] }) => unlisted.find(({ leads }) => leads),
-    sentence: ({ name, isStranger }, { clusterId }) =>
+    when: ({ unlisted = [] }) =>
+      unlisted.find(({ leads }) => leads) ?? unlisted.find(({ isStranger }) => isStranger),
+    // Even then, a restart of the leader would hand the jobs to the other cluster.
+    onlyWarns: ({ leads }) => !leads,
+    sentence: ({ name, leads, isStranger }, { clusterId }) =>
       isStranger
-        ? `The leader, ${name}, belongs to another cluster: two clusters use the id ${clusterId}`
+        ? `${
+          leads ? "The leader" : "A standby"
+        }, ${name}, belongs to another cluster: two clusters use the id ${clusterId}`
         : `The leader, ${name}, is not in conf/masters: two clusters use the id ${clusterId}, or ` +
           "conf/masters is out of date",
     advice: () => SEPARATE_CLUSTERS,
@@ -176,9 +181,7 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
     when: ({ unlisted = [] }) => some(unlisted.filter(({ leads }) => !leads)),
     sentence: (found, { clusterId }) =>
       `The election also has JobManager ${listed(found.map(({ name }) => name))}: ` +
-      (found.every(({ isStranger }) => isStranger)
-        ? `another cluster uses the id ${clusterId}`
-        : `another cluster uses the id ${clusterId}, or conf/masters is out of date`),
+      `another cluster uses the id ${clusterId}, or conf/masters is out of date`,
     advice: () => SEPARATE_CLUSTERS,
   }),
   ...JOB_RULES,

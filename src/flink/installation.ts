@@ -59,12 +59,18 @@ export async function loadFlink(source: ConfigurationSource): Promise<FlinkInsta
   const { file } = own;
   // Flink's daemons do not read these.
   const environment = { ...source.environment, HIGH_AVAILABILITY: "", CONTAINER_ID: "" };
+  // A line of another key that Flink rejects, too, must not prevent a stop.
+  const isHarmless = (problem: Problem): boolean =>
+    refusals.length > 0 && own.isComplete && own.problems.includes(problem) &&
+    !own.settings.some(({ key, isUnreadable }) => isUnreadable && USED_KEY.test(key));
   const resolve = async (mainFile: MainFile) => {
     const reading = { mainFile, environment };
     const { problems: all, ...loaded } = await readConfiguration({ ...source, ...reading });
     const given = [...mainFile.settings, ...fromDynamicProperties(properties, new ProblemList())];
     const values = new Map(given.map(({ key, value }) => [key, value]));
-    const relevant = all.filter(({ key }) => key === undefined || USED_KEY.test(key));
+    const relevant = all.filter((one) =>
+      one.key === undefined ? !isHarmless(one) : USED_KEY.test(one.key)
+    );
     const problems = relevant.length > 0 ? relevant : modeProblems(loaded, { values, file });
     return { loaded, given, values, problems, reading };
   };
@@ -73,9 +79,12 @@ export async function loadFlink(source: ConfigurationSource): Promise<FlinkInsta
   const { loaded, given, values, problems, reading } = asFlink.problems.length > 0
     ? await resolve(own)
     : asFlink;
+  // These name the line at which a mistake begins, and its correction.
+  const ofSyntax = own.problems.filter((one) => one.key === undefined && isHarmless(one));
+  const first = effective === own && ofSyntax.length > 0 ? ofSyntax : [...refusals, ...ofSyntax];
   const allRefusals = [
-    ...refusals,
-    ...asFlink.problems.filter(({ line }) => !line || !refusals.some((one) => one.line === line)),
+    ...first,
+    ...asFlink.problems.filter(({ line }) => !line || !first.some((one) => one.line === line)),
   ];
   if (problems.length > 0) throw new ConfigError(effective === own ? problems : allRefusals);
   const { configuration, places } = loaded;

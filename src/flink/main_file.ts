@@ -25,10 +25,17 @@ export interface FlinkFile {
 }
 
 /** The keys of Flink on whose text masterd acts. */
-const USED_KEY =
-  /^(?:high-availability|recovery\.|rest\.|zookeeper\.|security\.(?:ssl|kerberos\.login)\.|env\.(?:ssh|pid|log|java)\.|fs\.default-scheme)|(?:dirs?|resource-id|storage-path|\.(?:bind-)?host|checkpoint-retention)$/;
+const USED_KEY = new RegExp(`^(?:${
+  [
+    /high-availability|recovery\.|rest\.|zookeeper\.|security\.(?:ssl|kerberos\.login)\./,
+    /env\.(?:ssh\.opts|pid\.dir|log\.(?:dir|max)|java\.)|fs\.default-scheme/,
+    /(?:job|task)manager\.(?:resource-id|(?:bind-)?host|tmp\.dirs|state\.local\.root-dirs)$/,
+    /io\.tmp\.dirs|(?:jobmanager\.)?web\.tmpdir|process\..*working-dir|blob\.storage\.directory/,
+    /(?:state|execution\.checkpointing)\..*(?:dir|retention)$|\w+-result-store\.storage-path/,
+  ].map(({ source }) => source).join("|")
+})`);
 /** masterd replaces the scripts that read them. With their quotes, it would lose the daemons that it has started. */
-const SCRIPT_KEY = /^env\.(?:ssh|pid|log)\./;
+const SCRIPT_KEY = /^env\.(?:ssh\.opts|pid\.dir|log\.(?:dir|max))$/;
 /** Flink's scripts remove the quotes around these. */
 const JAVA_OPTIONS = /^env\.java\.(?:default-)?opts/;
 const ZNODE_KEY = /^(?:high-availability\.cluster-id|.*zookeeper\.path\.)/;
@@ -74,7 +81,7 @@ export async function readFlinkFile(
     if (refusal || !mine || !setting || !USED_KEY.test(key) || JAVA_OPTIONS.test(key)) continue;
     if (setting.value.toLowerCase() === mine.value.toLowerCase() || SECRET_NAME.test(key)) continue;
     const advice = isLegacy
-      ? "in this file, quotes are a part of a value, and # ends it"
+      ? "in this file, quotes and brackets are a part of a value, and # ends it"
       : "put a value in quotes to keep it as it is";
     const message = `Flink reads ${setting.value}, and so does masterd; ${advice}` +
       (ZNODE_KEY.test(key) ? ". With another value, Flink does not find its jobs" : "");
@@ -117,7 +124,7 @@ function findRefusal(
       ? `Flink reads ${value}; write the value on one line, without quotes and #`
       : `Flink reads ${value}; put the value in quotes`;
   }
-  if (JAVA_OPTIONS.test(key)) return undefined;
+  if (JAVA_OPTIONS.test(key) || SCRIPT_KEY.test(key)) return undefined;
   if (value !== value.trim() || decodeConfText(new TextEncoder().encode(value)) !== value) {
     return `Flink keeps the blanks or invisible characters of this value; write ${line}`;
   }

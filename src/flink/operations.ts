@@ -1,4 +1,8 @@
-import { formatProblem } from "../base/config_error.ts";
+import { inParallel } from "../base/async/in_parallel.ts";
+import { formatProblem, ProblemList } from "../base/config_error.ts";
+import { quoted } from "../base/text/shell_word.ts";
+import { parseMasters } from "../config/syntax/masters.ts";
+import { runShell } from "../hosts/ssh.ts";
 import { EXIT_FAILED, EXIT_OK, EXIT_UNREACHABLE } from "../base/exit_codes.ts";
 import { counted, duration, listed as listedNames } from "../base/text/phrases.ts";
 import { KEYS } from "../config/keys.ts";
@@ -20,9 +24,11 @@ import { flinkCommand, masterdForFlink, provideMasterd, unitOperation } from "./
 import { ignoredChanges } from "./job/fixed_settings.ts";
 import { ApplicationHosts } from "./job/hosts.ts";
 import type { FlinkVerb } from "./local_control.ts";
+import { findStrangers, type Origin, originOf } from "./origin.ts";
 import { Recovery, type RecoveryOptions, takesPart } from "./recovery.ts";
 import { isActive } from "./rest_api.ts";
 import type { FlinkSnapshot, JobManagerSnapshot } from "./snapshot.ts";
+import type { SupervisorReport } from "./supervisor_report.ts";
 
 export interface FlinkOperationOptions extends Operation, Omit<RecoveryOptions, "output"> {
   daemons: readonly FlinkDaemon[];
@@ -43,6 +49,8 @@ export class FlinkOperations {
   readonly hosts: ApplicationHosts;
   readonly #options: FlinkOperationOptions;
   readonly #recovery: Recovery;
+  /** The daemons of other clusters, as the last search has found them. */
+  #strangers: readonly string[] = [];
 
   constructor(options: FlinkOperationOptions) {
     this.hosts = new ApplicationHosts(options.cluster.flink, options);
@@ -195,7 +203,7 @@ export class FlinkOperations {
   async #confirmStop(): Promise<number> {
     const snapshot = await this.#options.cluster.collect();
     const { candidates } = snapshot;
-    const running = withoutStrangers(snapshot).find(takesPart);
+    const running = this.#withoutStrangers(snapshot).find(takesPart);
     if (running === undefined || candidates === 0) return EXIT_OK;
     throw new OperationError(
       `JobManager ${running.name} is still in the election, but does not run from this installation. ` +
@@ -267,18 +275,56 @@ export class FlinkOperations {
           .map((host) => ({ kind, host, instance: 0 }))
       );
     }
-    if (reports.strangers.length > 0) {
-      const names = listedNames(reports.strangers.map(({ name }) => name).sort());
+    const all = await this.#withOrigins([...reports.own, ...reports.strangers]);
+    const strangers = findStrangers(all, cluster.flink);
+    this.#strangers = strangers.map(({ name }) => name)
+      .filter((name) => !listed.some((daemon) => daemonName(daemon) === name));
+    if (strangers.length > 0) {
+      const names = listedNames(strangers.map(({ name }) => name).sort());
       output.printError(
         `masterd: warning: not stopping ${names} of another cluster, which has the same ${KEYS.clusterId.name}`,
       );
     }
-    const running = reports.own.filter(({ kind }) => kind === (only ?? kind));
+    const running = all.filter((one) =>
+      one.kind === (only ?? one.kind) && !strangers.includes(one)
+    );
     const found = await unlistedDaemons(running, { listed, confDir: cluster.flink.confDir });
     for (const daemon of found) {
       output.print(`Also stopping ${daemonName(daemon)}, which conf no longer lists.`);
     }
     return found;
+  }
+
+  /** Supervisors before 0.8.0 do not say where they belong. On another host, its conf/masters does. */
+  async #withOrigins(reports: readonly SupervisorReport[]): Promise<SupervisorReport[]> {
+    const { cluster: { flink }, daemons: listed, ssh } = this.#options;
+    const { confDir, configuration: { rest } } = flink;
+    const silent = await unlistedDaemons(reports.filter(({ origin }) => !origin), {
+      listed,
+      confDir,
+    });
+    const origins = new Map<string, Origin>();
+    await inParallel(silent, ssh.parallel, async (daemon) => {
+      const { host } = daemon;
+      if (host.isLocal || listed.some((one) => one.host.key === host.key)) return;
+      // A login profile may print lines, too.
+      const script = `sed 's/^/masters /' ${quoted(`${confDir}/masters`)}`;
+      const { output } = await runShell(host, script, this.#options);
+      const text = output.flatMap((line) => /^masters (.*)/.exec(line)?.[1] ?? []).join("\n");
+      const lines = new ProblemList().attempt({}, () => parseMasters(text, "masters", {}));
+      const jobManagers = lines?.map(({ host, webuiPort: port = rest.port }) => ({ host, port }));
+      if (jobManagers) {
+        origins.set(daemonName(daemon), originOf({ ...flink, jobManagers }, host.name));
+      }
+    });
+    return reports.map((one) => ({ ...one, origin: one.origin ?? origins.get(one.name) }));
+  }
+
+  #withoutStrangers({ jobManagers, unlisted = [] }: FlinkSnapshot): JobManagerSnapshot[] {
+    const isLedByStranger = unlisted.some(({ name, leads, isStranger }) =>
+      leads && (isStranger || this.#strangers.includes(name))
+    );
+    return jobManagers.filter(({ isPublished }) => !(isPublished && isLedByStranger));
   }
 
   /** Stops the leader last. Returns the name of a JobManager that may still run jobs. */
@@ -301,7 +347,7 @@ export class FlinkOperations {
     }
     const missed = daemons.filter(({ host }) => calls.failureOf(host)).map(daemonName);
     // One that is silent may only be cut off from this host. If it is dead, its session expires.
-    return withoutStrangers(after).find((one) =>
+    return this.#withoutStrangers(after).find((one) =>
       takesPart(one) || missed.includes(one.name) && (candidates > 0 || one.role !== "unreachable")
     )?.name;
   }
@@ -396,11 +442,6 @@ export class FlinkOperations {
 /** The leader, if it answers. */
 export function leaderOf({ jobManagers }: FlinkSnapshot): JobManagerSnapshot | undefined {
   return jobManagers.find(({ role }) => role === "leader");
-}
-
-function withoutStrangers({ jobManagers, unlisted = [] }: FlinkSnapshot): JobManagerSnapshot[] {
-  const isLedByStranger = unlisted.some(({ leads, isStranger }) => leads && isStranger);
-  return jobManagers.filter(({ isPublished }) => !(isPublished && isLedByStranger));
 }
 
 /** The names of the daemons that keep crashing, and that no job depends on. */

@@ -22,9 +22,10 @@ export const Origin = v.object({
   masters: v.array(Printable),
 });
 
+type Layout = Pick<FlinkInstallation, "homeDir" | "confDir" | "jobManagers">;
 type Reporter = { kind: string; origin?: Origin };
 
-export function originOf(flink: FlinkInstallation, host: string): Origin {
+export function originOf(flink: Layout, host: string): Origin {
   const isDefault = !isLoopback(host) && flink.jobManagers.every(({ host }) => isLoopback(host));
   return {
     directories: directoriesOf(flink),
@@ -59,10 +60,15 @@ export function findStrangers<T extends Reporter & { name: string }>(
   const others = reports.filter((one) =>
     !isHere(one) && !one.origin?.masters.some((name) => known.has(name))
   );
-  const isCertain = ({ origin }: Reporter): boolean => Boolean(origin?.masters.length);
+  const ownHosts = reports.filter((one) => one.kind === "jobmanager" && isHere(one))
+    .map(({ origin }) => origin!.host);
+  // A restart of this cluster's JobManagers on that host has not included it.
+  const isPassedOver = ({ kind, name, origin }: T): boolean =>
+    kind === "jobmanager" && !origin && ownHosts.includes(hostOf(name)) &&
+    !mastersOf(flink).includes(`${hostOf(name)}:${name.split(":").at(-1)}`);
+  const isCertain = (one: T): boolean => Boolean(one.origin?.masters.length) || isPassedOver(one);
   const hasOtherCluster = others.some((one) => one.kind === "jobmanager" && isCertain(one));
-  const isListed = ({ name, origin }: T): boolean =>
-    listed.has(origin?.host ?? globalName(name.replace(/[:-]\d+$/, "")));
+  const isListed = ({ name, origin }: T): boolean => listed.has(origin?.host ?? hostOf(name));
   return others.filter((one) => isCertain(one) || hasOtherCluster && !isListed(one));
 }
 
@@ -73,13 +79,17 @@ export function fileTag(flink: FlinkInstallation): string {
   return confDir === realPath(`${homeDir}/conf`) ? "" : `.${shortHash(confDir).slice(0, 6)}`;
 }
 
-function directoriesOf(flink: FlinkInstallation): string {
+function directoriesOf(flink: Layout): string {
   const homeDir = realPath(flink.homeDir);
   return shortHash(`${homeDir}\n${canonicalConfDir(flink.confDir, homeDir)}`);
 }
 
-function mastersOf({ jobManagers }: FlinkInstallation): string[] {
+function mastersOf({ jobManagers }: Layout): string[] {
   return jobManagers.map(({ host, port }) => formatHostPort({ host: globalName(host), port }));
+}
+
+function hostOf(daemonName: string): string {
+  return globalName(daemonName.replace(/[:-]\d+$/, ""));
 }
 
 function globalName(host: string): string {

@@ -25,9 +25,10 @@ Deno.test("clusters on one ZooKeeper stay apart", async (test) => {
 
   await test.step("a second installation with the same ID is reported, and stops only itself", async () => {
     assert.match(await second.masterd("start-cluster", 75), /two clusters use the id \/default/);
-    await first.masterd("status --wait 60");
-    assert.match(await first.masterd("doctor", 1), /another cluster uses the id \/default/);
+    assert.match(await first.masterd("doctor", 1), /A standby, .* two clusters use the id/);
+    assert.match(await first.masterd("rolling-restart", 1), /belongs to another cluster/);
     assert.match(await second.masterd("stop-cluster"), /not stopping .* of another cluster/);
+    await first.masterd("status --wait 60");
     assert.equal(await pids(), before);
   });
 

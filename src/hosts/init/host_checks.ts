@@ -240,13 +240,20 @@ function* checkApache(host: InspectedHost): Findings {
     const file = denied.get(variable);
     if (file !== undefined) {
       const [, directory] = /^(\/[^/]+\/.+)\/(?:bin|lib)\/[^/]+$/.exec(file) ?? [];
+      // Such as /opt/jdk for /opt/jdk/17.
+      const parents = [...directory?.matchAll(/(?<=^\/[^/]+\/.+)\//g) ?? []]
+        .map(({ index }) => quoted(directory!.slice(0, index)));
+      const commands = [
+        `chmod -R a+rX ${quoted(`${directory}/`)}`,
+        ...parents.length > 0 ? [`chmod a+x ${parents.join(" ")}`] : [],
+      ];
       yield error(
         "sandbox",
         `ZooKeeper runs as the user ${serverUser}, who cannot ${
           variable === "JAVA_HOME" ? "run" : "read"
         } ${file}`,
         `give all users the permission for it and its parents` +
-          (directory ? `: \`chmod -R a+rX ${quoted(`${directory}/`)}\`` : ""),
+          (directory ? `: \`${commands.join(" && ")}\`` : ""),
       );
     }
     if (!hidden.has(variable)) continue;

@@ -50,6 +50,8 @@ export const FILE_FORMS: readonly FileForm[] = [
   legacy("ID: /prod\u00a0", "/prod\u00a0", REFUSED),
   legacy("ID: /pr\u200bod", "/pr\u200bod", REFUSED),
   legacy("ID: /prod\nenv.log.dir: '/var/log/flink'", "/prod", REFUSED),
+  legacy('ID: /prod\nenv.log.level: "INFO"', "/prod"),
+  yaml('ID: /prod\nenv.ssh.opts: ""\nyarn.provided.lib.dirs: [/a, /b]', "/prod"),
   yaml("ID: /prod#eu", "/prod#eu"),
   yaml('ID: "/prod" # eu', "/prod"),
   yaml("ID: 1.20", "1.2"),

@@ -36,6 +36,13 @@ Deno.test("a file whose value Flink cannot use still loads for a stop", async ()
   assert.equal(configuration.zookeeper.quorum, "a:2181");
 });
 
+Deno.test("a syntax error prevents a stop only if it hides a key that masterd needs", async () => {
+  await using flink = await flinkWith(["high-availability.cluster-id: /a", "pipeline.name: [a"]);
+  assert.deepEqual(flink.refusals.map(({ line }) => line), [4]);
+  assert.equal(flink.configuration.zookeeper.namespace, "/flink/a");
+  await assert.rejects(flinkWith(["high-availability.cluster-id: [a"]), /config\.yaml:3/);
+});
+
 Deno.test("variables that Flink's daemons ignore do not change the cluster", async () => {
   const environment = { CONTAINER_ID: "container_1400000000000_0001_01_000001" };
   await using flink = await flinkWith([], { hasId: false, environment });

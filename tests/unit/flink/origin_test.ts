@@ -14,6 +14,11 @@ const CASES: [what: string, daemons: Daemon[], strangers: string][] = [
     "",
   ],
   ["a worker with the default conf/masters", [["v-0", []]], ""],
+  [
+    "a JobManager of 0.7.0 beside a new one",
+    [["a:8081", ["a:8081"]], ["a:8083"], ["b:8081"]],
+    "a:8083",
+  ],
   ["supervisors of 0.7.0", [["c:8081"], ["v-0"]], ""],
   [
     "the same directories on other hosts",

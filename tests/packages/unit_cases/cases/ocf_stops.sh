@@ -129,7 +129,7 @@ case_ocf_oom_kill() {
 case_oom_kill_of_oneshot() {
   on_both 'printf "%s\n" [Service] Type=oneshot RemainAfterExit=yes "ExecStart=sh -c \"sleep infinity &\"" \
     "ExecStop=sh -c \"! test -e /test/stop.broken\"" >/etc/systemd/system/hungry.service; systemctl daemon-reload'
-  cluster --unit={hungry,app} --ready http://localhost:7000/ -D masterd.jobmanager.restart-attempts=1
+  cluster --unit={hungry,app} --ready http://localhost:7000/ -D masterd.jobmanager.restart-attempts=1 -D masterd.jobmanager.stable-after=10min
   kill_for_memory 1 hungry.service
   moves_to 2
   [[ "$(on 1 systemctl show --value -p Result hungry)" == oom-kill ]]

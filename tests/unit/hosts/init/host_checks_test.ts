@@ -105,6 +105,11 @@ const CASES: [string, Partial<InspectedHost>, RegExp?][] = [
     { denied: new Map([["JAVA_HOME", "/opt/java/bin/java"]]) },
     /^error: .*masterd-zookeeper, who cannot run .*chmod -R a\+rX \/opt\/java\/`$/,
   ],
+  [
+    "a Java in a private parent",
+    { denied: new Map([["JAVA_HOME", "/opt/jdk/17/bin/java"]]) },
+    /a\+rX \/opt\/jdk\/17\/ && chmod a\+x \/opt\/jdk`$/,
+  ],
   ["units, and no access to the logs", { usesUnits: true, unwritable: ["/m/log"] }],
   [
     "units, and no access to its directory",
