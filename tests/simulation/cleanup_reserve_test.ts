@@ -57,6 +57,10 @@ test("without the key, all units have the whole reserve", APP, async (host) => {
   await expectKill(host, renew, WHOLE_MS);
 });
 
+test("without the key, units that a kill ends have the whole reserve, too", APP, async (host) => {
+  await expectKill(host, await lead(host, { isShort: false }), WHOLE_MS);
+});
+
 test("a mount is released within the lease", {
   "srv.mount": { What: DISK, Options: "noauto" },
   ...APP,

@@ -99,11 +99,11 @@ export async function simulateFencing(seed: number): Promise<Run> {
   for (const name of cluster.configured) cluster.start(name);
   let violation: string | undefined;
   try {
-    await expectRecovery(cluster);
+    await expectFencedRecovery(cluster);
     if (world.chance(0.3)) await rebootCluster(cluster);
     for (let episode = 0; episode < EPISODES; episode++) {
       await injectFaults(cluster);
-      await expectRecovery(cluster);
+      await expectFencedRecovery(cluster);
     }
   } catch (error) {
     violation = (error as Error).message;
@@ -120,7 +120,7 @@ async function rebootCluster(cluster: Cluster): Promise<void> {
   world.actor.log("reboot of all hosts");
   await rebootAllHosts(cluster.leader!, { afterMs, cleanupMs, lateMs });
   await world.run(lateMs);
-  await expectRecovery(cluster);
+  await expectFencedRecovery(cluster);
 }
 
 async function injectFaults(cluster: Cluster): Promise<void> {
@@ -152,7 +152,7 @@ async function injectFaults(cluster: Cluster): Promise<void> {
 }
 
 /** The operator repairs everything, but does not switch on a host that a master has switched off. */
-async function expectRecovery(cluster: Cluster): Promise<void> {
+export async function expectFencedRecovery(cluster: Cluster): Promise<void> {
   const { world, ensemble } = cluster;
   for (let ms = 0, goodMs = 0; goodMs < 5000; ms += 1000) {
     if (ensemble.peek(layout.pause)) cluster.resume();

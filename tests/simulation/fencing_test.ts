@@ -264,6 +264,24 @@ test("a forced takeover needs no agent, and writes its claim later", async (stag
   assert.deepEqual([claimsOf(cluster, "a"), proofsOf(cluster)], [[], "operator"]);
 }, { isFailsafe: true });
 
+test(
+  "the fallback does not apply to a forced term, which feeds its watchdog without a lease",
+  async (stage) => {
+    const { a, b, cluster, world } = stage;
+    deviceOf(a).cutPower();
+    cluster.ensemble.stop(SERVERS, LONG_MS);
+    assert.equal(await takeOver(b), "forced");
+    await until(world, () => claimsOf(cluster, "b").length > 0);
+    assert.ok(b.role.term!.leadership.isForced);
+    deviceOf(b).fault = "dead";
+    deviceOf(b).pause(Infinity);
+    deviceOf(a).restorePower();
+    await expectNoStart(cluster, BOOT_MS + 4 * LONG_MS);
+    assert.ok(a.host.master!.claims!.awaited?.problem);
+  },
+  { isFailsafe: true, claims: { policy: FALLBACK, hasWatchdog: true } },
+);
+
 test("a forced takeover does not confirm a later term", async ({ a, b, cluster, world }) => {
   deviceOf(a).cutPower();
   cluster.separate("b", SERVERS, 90_000);

@@ -76,7 +76,11 @@ export class PeerNetwork {
         const receiver = host.master;
         if (receiver === undefined || receiver.name !== name || receiver.isPoweredOff) return;
         const reply = (act: () => void) =>
-          this.#transmit(host.node, from, () => sender.actor.after(0, act));
+          this.#transmit(
+            host.node,
+            from,
+            () => sender.actor.after(network.holdReply?.(from) ?? 0, act),
+          );
         if (receiver.actor.isDead) return reply(() => reject(new Error("connection refused")));
         receiver.actor.after(0, async () => {
           const result = await answer(receiver);

@@ -184,6 +184,9 @@ export class Network {
   readonly #cutUntil = new Map<string, number>();
   readonly #delays = new Map<string, { until: number; delayMs: number }>();
 
+  /** Returns for how long the next reply to a host stays in flight. */
+  holdReply: ((to: string) => number) | undefined;
+
   constructor(readonly world: World) {}
 
   slowDown(from: string, to: string, { ms, delayMs }: { ms: number; delayMs: number }): void {
@@ -223,7 +226,8 @@ export class Network {
     let lastAt = 0;
     return (deliver) => {
       const sentAt = Math.max(this.world.now, this.#cutUntil.get(link) ?? 0);
-      lastAt = Math.max(lastAt, sentAt + this.#delayOf(link) + this.world.between(0.1, 3));
+      const heldMs = this.holdReply?.(to) ?? 0;
+      lastAt = Math.max(lastAt, sentAt + heldMs + this.#delayOf(link) + this.world.between(0.1, 3));
       underWay.push(deliver);
       receiver.at(lastAt, () => underWay.shift()!());
     };

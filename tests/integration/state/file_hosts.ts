@@ -22,7 +22,11 @@ export const start = () => ({ master: "host:8081", signal: testTimeout() });
 /** Hosts `a` and `b`, each a directory, whose `data` follows the leader. */
 export async function createHosts(
   server: Pick<ZooKeeperServer, "address">,
-  { maxTotalBytes = 2 ** 25, stallMs }: { maxTotalBytes?: number; stallMs?: number } = {},
+  { maxTotalBytes = 2 ** 25, stallMs, names = ["data"] }: {
+    maxTotalBytes?: number;
+    stallMs?: number;
+    names?: readonly string[];
+  } = {},
 ) {
   const options = { signal: testTimeout() };
   const root = await Deno.makeTempDir({ prefix: "masterd_files_" });
@@ -54,7 +58,7 @@ export async function createHosts(
   const service: { health?: "failed" | "stable" } = {};
   const configurationOf = (host: string, intervalMs = NEVER_MS) => (
     {
-      paths: new Map([["data", `${root}/${host}/data`]]),
+      paths: new Map(names.map((name) => [name, `${root}/${host}/${name}`])),
       intervalMs,
       backupDir: `${root}/${host}/backup`,
     }

@@ -148,12 +148,20 @@ Deno.test("LeaderFiles", async (t) => {
       ["echo snapshot >data/f; touch -d 2020-01-01 data/f", "saved"],
       [undefined, "saved"],
     ] as const;
-    for (const [script, expected] of cases) {
-      await using hosts = await createHosts(server);
-      await hosts.lead("a", "mkdir data; echo saved >data/f");
-      await hosts.lead("a", "echo unsaved >>data/f", { isLost: true });
-      await (script ? hosts.run("a", script) : hosts.lead("b", "true"));
-      assert.equal(await hosts.lead("a", "echo $(cat data/f)"), expected, script);
+    // All paths are kept or restored together, whichever of them is damaged.
+    for (const names of [["data"], ["data", "logs"], ["conf", "data"]]) {
+      const each = (script: string): string => `for path in ${names.join(" ")}; do ${script}; done`;
+      for (const [script, expected] of cases) {
+        await using hosts = await createHosts(server, { names });
+        await hosts.lead("a", each("mkdir $path; echo saved >$path/f"));
+        await hosts.lead("a", each("echo unsaved >>$path/f"), { isLost: true });
+        await (script ? hosts.run("a", script) : hosts.lead("b", "true"));
+        const contents = (await hosts.lead("a", each("echo $(cat $path/f)"))).split("\n");
+        const wanted = names.map((name) =>
+          name === "data" ? expected : expected.replace(" more", "")
+        );
+        assert.deepEqual(contents, wanted, `${names}: ${script}`);
+      }
     }
   });
 

@@ -187,6 +187,64 @@ Deno.test("a standby has no proof until the primary knows that the resynchroniza
   assert.deepEqual([serving(model), model.node.record?.only], [undefined, undefined]);
 });
 
+Deno.test("a promotion that loses its peer as a resynchronization ends leaves no split brain", async () => {
+  const [model, a, b] = await healthy();
+  const stalled = { ...model.progress, finishResync: () => {} };
+  model.faults.zooKeeperFails();
+  model.faults.disconnect(a);
+  model.repairs.connect(a);
+  model.faults.endTerm(a);
+  b.device.finishResync();
+  await model.settle(stalled);
+  assert.deepEqual([a.device.peerDisk, b.hasProof], ["Inconsistent", true]);
+  model.faults.cutLink(a);
+  assert.equal(a.device.promote(false), true);
+  a.device.demote();
+  model.faults.crash(a);
+  model.repairs.zooKeeperReturns();
+  await model.settle({ ...stalled, start: () => {} });
+  assert.equal(serving(model), "b");
+  await model.settle({ ...model.progress, ...model.repairs });
+  assert.ok(!a.device.hasDiverged && RULES.isInSync(a.device.state));
+});
+
+/** Each act is followed by all that happens by itself. The last ones show whether the peer lacks a write. */
+const SHORT_RUNS: Record<string, ((model: Model, a: Host) => unknown)[]> = {
+  "the link flaps": [
+    (model, a) => model.faults.cutLink(a),
+    (model, a) => model.repairs.connect(a),
+    (model, a) => model.faults.cutLink(a),
+    (model, a) => model.faults.powerCut(a),
+  ],
+  "the leader changes": [
+    (model, a) => model.faults.crash(a),
+    (model, a) => model.faults.cutLink(a),
+    (model) => model.term && model.faults.powerCut(model.term.host),
+  ],
+};
+
+for (const [name, acts] of Object.entries(SHORT_RUNS)) {
+  Deno.test(`no write is lost while ${name}, whichever reply is in flight`, async () => {
+    const callsWith = async (held: number): Promise<number> => {
+      const [model, a] = await healthy();
+      const first = model.callCount;
+      model.heldCall = first + held;
+      for (const act of acts) {
+        act(model, a);
+        // The event of a watch shares the connection with the reply.
+        await model.settle({ ...model.progress, read: () => {} });
+      }
+      const count = model.callCount - first;
+      model.heldCall = undefined;
+      await model.settle();
+      return count;
+    };
+    const count = await callsWith(Infinity);
+    assert.ok(count > 10);
+    for (let held = 0; held < count; held++) await callsWith(held);
+  });
+}
+
 Deno.test("a record from a backup allows nothing that a host has seen replaced", async () => {
   const restore = async (rules?: typeof RULES): Promise<string | undefined> => {
     const [model, a, b] = await healthy(rules);

@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import type { FileRequest } from "../../../../../src/state/storage/file/file_program.ts";
+import {
+  FileProgram,
+  type FileRequest,
+} from "../../../../../src/state/storage/file/file_program.ts";
 import { SystemFiles } from "../../../../../src/state/storage/file/system_files.ts";
 import { TestDirectory } from "../../../../support/test_directory.ts";
 
@@ -41,6 +44,24 @@ Deno.test("pending calls fail when the worker exits, and the next call starts a 
     assert.throws(() => files.flush("c"), { message: "The storage was closed" });
   } finally {
     globalThis.Worker = Worker;
+  }
+});
+
+Deno.test("a file is sealed only when its disk has confirmed it", async () => {
+  await using directory = await TestDirectory.create();
+  const program = new FileProgram({ onmessage: null, postMessage() {} });
+  const { prototype } = Deno.FsFile;
+  const { sync, syncData } = prototype;
+  const failing = (): Promise<void> => Promise.reject(new Error("the disk has failed"));
+  const file = await program.create(directory.path("a"), new Uint8Array(3));
+  Object.assign(prototype, { sync: failing, syncData: failing });
+  try {
+    await assert.rejects(program.flush(file), /the disk has failed/);
+    await assert.rejects(program.seal(file), /the disk has failed/);
+    await assert.rejects(program.syncDirectory(directory.path()), /the disk has failed/);
+  } finally {
+    Object.assign(prototype, { sync, syncData });
+    await program.close(file);
   }
 });
 
