@@ -41,11 +41,7 @@ const RUNS: Record<string, ShortRun> = {
     receiver: "b",
     act: (cluster) => cluster.switchOver(),
     ms: 500,
-    fault: (cluster, { b }) => {
-      isolate(cluster, b);
-      const session = b.leadership?.latchCheck?.zk.sessionId;
-      if (session) cluster.ensemble.expire(session);
-    },
+    fault: (cluster, { b }) => isolate(cluster, b),
   },
   "claims": {
     settings: { ...FENCE_SETTINGS, masterCount: 2, isFailsafe: false },

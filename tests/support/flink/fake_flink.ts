@@ -34,7 +34,7 @@ export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = t
     "for word; do case $word in taskmanager.resource-id=*) file=registered/${word#*=} ;; esac; done",
     '[ "${FLINK_CONF_DIR##*/}" = conf ] || cd "$FLINK_CONF_DIR"',
     `trap 'rm "$file"; exit 143' TERM`,
-    'mkdir -p registered && touch "$file"',
+    'mkdir -p registered && touch "$file" && echo registered',
     "while :; do sleep 0.2; done",
   );
   await write("conf/masters", ...ports.map((port) => `localhost:${port}`));

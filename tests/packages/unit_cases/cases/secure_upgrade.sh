@@ -100,6 +100,19 @@ case_secure_upgrade() {
   on 2 rm -r old new
 }
 
+# host1 leads before and afterwards. Only its standby runs the given version when host1 stops responding.
+fences_other_version() { # RELEASE PROGRAM
+  run "./masterd upgrade $1 --no-restart"
+  on 2 systemctl restart "${MASTER}"
+  is_healthy
+  pause_machine 1
+  moves_to 2
+  was_power_cycled 1
+  masters_run "$2"
+  moves_within "${SWITCHOVER_MS}" 1 run ./masterd switchover
+  is_healthy
+}
+
 # Each version must accept the claims of the other one as released, or it would cut the power of a healthy host.
 case_fenced_upgrade() {
   old_cluster "${PREVIOUS}" --fence fence_ipmilan
@@ -113,12 +126,11 @@ case_fenced_upgrade() {
   upgrade_to_new 2
   orders_are ''
 
-  # Proves that fencing was in use.
   moves_within "${SWITCHOVER_MS}" 1 run ./masterd switchover
   is_healthy
-  pause_machine 1
-  moves_to 2
-  was_power_cycled 1
+  fences_other_version '~/old.tar.gz' '~/old/masterd'
+  fences_other_version '~/new/masterd' '~/new/masterd'
+  run ./masterd install-units
   wait_for 90 says 'All is well' ./masterd doctor
   on 2 rm -r old new
 }
