@@ -45,11 +45,11 @@ export class DiskHolders {
     return this.#answers.keys().next().value;
   }
 
-  /** The unlisted disks of each other master that answers. */
+  /** The unlisted disks of each other master. None are known of a silent one, which may be the one that shares a disk. */
   async unlistedOfOthers(signal: AbortSignal): Promise<(readonly UnlistedDisk[])[]> {
     const answers = await Promise.all(
       this.#peers.others().map((master) =>
-        this.#peers.askUnlisted?.(master, signal).catch(() => undefined)
+        this.#peers.askUnlisted?.(master, signal).catch(() => [])
       ),
     );
     return answers.filter((disks) => disks !== undefined);

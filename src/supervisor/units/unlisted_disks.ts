@@ -64,13 +64,10 @@ export class UnlistedDisks {
         ? old.disk
         : await this.#examine(name, { old, survey, signal });
       if (disk === undefined) this.others = [...this.others, name];
-      else {found.push({
-          name,
-          anchor,
-          kind: "mount",
-          disk,
-          unlisted: disk === old?.disk ? old.unlisted : {},
-        });}
+      else {
+        const unlisted = disk === old?.disk ? old.unlisted : {};
+        found.push({ name, anchor, kind: "mount", disk, unlisted });
+      }
     }
     this.#isCurrent = true;
     return found;
@@ -116,8 +113,8 @@ export async function readUuid(
 }
 
 /**
- * Whether another master has the same file system. `others` has the list of each master that has answered. A master that
- * does not know its UUID, as at its start, changes nothing.
+ * Whether another master has the same file system. `others` has the list of each one. A master that is silent, or does
+ * not know its UUID, as at its start, changes nothing.
  */
 export function isSharedDisk(
   { name, unlisted: { uuid, isShared } = {} }: Member,
