@@ -450,7 +450,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
   },
   "the power-off of any machine is a proof": {
     file: "../master/claims/settlement.ts",
-    replace: ["device.machine !== entry!.machine", "false"],
+    replace: ["!await powerOffs.isLikeOwn(entry!, device.machine, signal)", "false"],
     scenario: "a power-off of another machine",
   },
   "a power-off settles a later claim": {
