@@ -11,7 +11,7 @@ Deno.test("start-cluster compares the keys of the hosts before it starts a daemo
     "bin/ssh",
     "#!/bin/sh",
     'for command; do :; done; echo "Welcome"',
-    'case $command in *own-keys*) exec sh -c "$command" ;; *" start "*) exit 1 ;; esac',
+    'case $command in *" start "*) exit 1 ;; *own-keys*) exec sh -c "$command" ;; esac',
     "exit 199",
   );
   await using stack = new AsyncDisposableStack();

@@ -25,7 +25,7 @@ Deno.test("check-config shows only what applies to Flink", async () => {
   assert.match(text, /^masterd.flink.lease: 8 s +# default; no lease, because conf\/masters has/m);
   assert.doesNotMatch(text, /^# .*lease|masterd.jobmanager|failsafe|no effect/m);
   assert.match(text, /warning: .*a job of bin.flink run that fails loses its state/);
-  assert.doesNotMatch(text, /warning: (?!execution.checkpointing)/);
+  assert.doesNotMatch(text, /warning: (?!execution.checkpointing|.*cluster-id: is not set)/);
 });
 
 Deno.test("the status port of Flink's supervisors", async (test) => {

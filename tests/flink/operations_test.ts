@@ -147,7 +147,9 @@ Deno.test("an application", async (test) => {
     await until(() => unit.text, (text) => text.includes("the job of the application has ended"));
     assert.deepEqual(await flink.processes(), []);
     await flink.write("conf/masters", `localhost:${flink.ports[1]}`);
-    await flink.masterd(start);
+    // A leader that conf/masters does not list would be a finding.
+    unit.signal("SIGSTOP");
+    await flink.masterd(start).finally(() => unit.signal("SIGCONT"));
     await until(jobIds, ({ length }) => length === 2);
     await until(() => unit.text, (text) => text.includes("command started"));
   });

@@ -10,6 +10,14 @@ Deno.test("a leader that does not answer for its jobs is reported, and replaced 
   await using flink = await fakeFlink(server.address, { jobManagers: 2 });
   await using stack = new AsyncDisposableStack();
   stack.defer(async () => void await flink.masterd("stop-cluster"));
+  // The test reads both streams of doctor, which warns of a missing ID.
+  await Deno.writeTextFile(
+    `${flink.home}/conf/config.yaml`,
+    "high-availability.cluster-id: /one\n",
+    {
+      append: true,
+    },
+  );
   await flink.masterd("start-cluster -D masterd.flink.unresponsive-timeout=15s");
   const leader = async () => {
     const status: FlinkSnapshot = JSON.parse(await flink.masterd("status --json --wait 120"));

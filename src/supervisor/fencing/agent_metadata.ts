@@ -25,7 +25,7 @@ const EXITS_NOT_STARTED = [126, 127];
  * Their metadata does not show it. fence_crosslink even reports "off" for a dead link. fence_sbd writes its order to a
  * disk, and reads it back as the state, whether or not a daemon has obeyed it.
  */
-const WITHOUT_POWER = /^fence_(ack_manual|aws_vpc_net|compute|crosslink|evacuate|sbd)$/;
+const WITHOUT_POWER = /^fence_(ack_manual|aws_vpc_net|crosslink|evacuate|sbd)$/;
 /** Only fence_sbd has it. A link to that agent reports its own name. */
 const SBD_PARAMETER = "sbd_path";
 /** The RPM fence-agents-all lacks them. */

@@ -130,7 +130,7 @@ Deno.test("real agents that cannot prove a power-off are refused", async () => {
     "fence_rcd_serial": /lacks the action "status"/,
     "fence_crosslink": /switches no power/,
     "fence_evacuate": /switches no power/,
-    "fence_compute": /switches no power/,
+    "fence_compute": /only disconnects/,
     "fence_sbd": /switches no power/,
     "fence_scsi": /only disconnects/,
     "fence_dummy": /^$/,
