@@ -43,6 +43,8 @@ build_layer() { # PACKAGE
   for archive in "${work}"/archives/*.deb; do
     dpkg-deb --fsys-tarfile "${archive}" | tar -x --keep-directory-symlink -C "${work}/root"
   done
+  # Its installation would do that. IPaddr2 of Debian 13 fails with mawk.
+  [[ ! -e "${work}/root/usr/bin/gawk" ]] || ln -s gawk "${work}/root/usr/bin/awk"
   mv "${work}/root" "${IMAGE}-$1"
   rm -rf "${work}"
 }

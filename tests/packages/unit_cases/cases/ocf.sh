@@ -40,7 +40,7 @@ end_ocf_observer() {
 follow_ocf_page() {
   on 1 install -D /dev/stdin /opt/masterd/masterd <"${MASTERD_BIN:-dist/masterd}"
   installed=ocf
-  on 1 "set -e; cd /opt/masterd; $(ocf_page_commands)" &>"${OUTPUT}"
+  on 1 "set -e; cd /opt/masterd; $(ocf_page_commands)" &>"${OUTPUT}" || return
   not said 'WARN|warning'
   on 1 test -e /opt/masterd/conf/haproxy.cfg
   is_healthy
