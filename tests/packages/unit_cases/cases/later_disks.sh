@@ -10,9 +10,10 @@ later_group() { # UUID_ON_HOST2
   /sbin/e2fsck -fp "${disks[1]}" >/dev/null && /sbin/tune2fs -U "${uuid}" "${disks[1]}" >/dev/null
   /sbin/e2fsck -fp "${disks[2]}" >/dev/null && /sbin/tune2fs -U "${1:-${uuid}}" "${disks[2]}" >/dev/null
   on_both "printf '[Unit]\nRequiresMountsFor=/srv/data\n' >${LATER} && systemctl daemon-reload"
+  # First, because the members file can still be that of the previous case.
+  wait_for 30 says 'unit-unsafe.*srv-data.mount' ./masterd doctor --json
   wait_for 90 knows_disk 1
   wait_for 90 knows_disk 2
-  says 'unit-unsafe.*srv-data.mount' ./masterd doctor --json
   run ./masterd program restart
   wait_for 75 is_served_by 1
   has_disk 1
