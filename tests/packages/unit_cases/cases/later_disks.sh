@@ -5,21 +5,22 @@ readonly LATER=/etc/systemd/system/app.service.d/later.conf
 
 # A shared disk has the same UUID on both hosts.
 later_group() { # UUID_ON_HOST2
-  local uuid=11111111-1111-4111-8111-111111111111
+  local uuid=11111111-1111-4111-8111-111111111111 is_shared=true
+  [[ -z "${1:-}" ]] || is_shared=false
   cluster --unit=app --ready http://localhost:7000/
   /sbin/e2fsck -fp "${disks[1]}" >/dev/null && /sbin/tune2fs -U "${uuid}" "${disks[1]}" >/dev/null
   /sbin/e2fsck -fp "${disks[2]}" >/dev/null && /sbin/tune2fs -U "${1:-${uuid}}" "${disks[2]}" >/dev/null
   on_both "printf '[Unit]\nRequiresMountsFor=/srv/data\n' >${LATER} && systemctl daemon-reload"
-  # First, because the members file can still be that of the previous case.
+  # The masters can still know the disk of the previous case.
   wait_for 30 says 'unit-unsafe.*srv-data.mount' ./masterd doctor --json
-  wait_for 90 knows_disk 1
-  wait_for 90 knows_disk 2
+  wait_for 90 knows_disk 1 "${is_shared}"
+  wait_for 90 knows_disk 2 "${is_shared}"
   run ./masterd program restart
   wait_for 75 is_served_by 1
   has_disk 1
 }
 
-knows_disk() { grep -qs '"isShared"' "/proc/$(pgrep --parent "$(<"${hosts_dir}/$1/pid")")"/root/run/masterd-units/*.members; } # N
+knows_disk() { grep -qs "\"isShared\":$2" "/proc/$(pgrep --parent "$(<"${hosts_dir}/$1/pid")")"/root/run/masterd-units/*.members; } # N IS_SHARED
 
 end_later_group() {
   on_both "rm ${LATER} && systemctl daemon-reload"
