@@ -19,7 +19,7 @@ import { decodeText } from "../../base/text/text_file.ts";
 import { NOT_UTF8 } from "./conf_text.ts";
 
 export interface FlinkEntry {
-  /** Undefined for a list, or another value that is no text. */
+  /** Undefined for a list, or another value that is not text. */
   value: string | undefined;
   line: number;
 }

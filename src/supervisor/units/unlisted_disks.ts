@@ -39,7 +39,7 @@ export class UnlistedDisks {
     [this.#indirect, this.others, this.#isCurrent] = [indirect, [], false];
   }
 
-  /** Asks systemd only about mounts that are new. One that is no longer pulled in counts until it is released. */
+  /** Asks systemd only about new mounts. A disk stays in the result while it is mounted, even if no unit needs it. */
   async find(survey: Survey, signal: AbortSignal): Promise<Member[]> {
     const host = this.#host;
     const known = host.members.filter(({ unlisted }) => unlisted);
