@@ -27,6 +27,7 @@ const COUNTERPARTS: Readonly<Record<string, string>> = {
   "secure":
     "stop all daemons, repeat the command once with --local, and copy the configuration to each host",
   "upgrade": `copy the new version yourself, and ${RESTART}`,
+  "add-host": 'follow "Hosts without SSH" in docs/operations.md',
   "remove-host": "run `masterd remove-host HOST --local` on that host, or on another if it is dead",
 };
 

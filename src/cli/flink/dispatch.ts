@@ -99,6 +99,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "init": { refusal: OWN_FILES },
   "secure": { refusal: OWN_FILES },
   "deploy-cluster": { refusal: OWN_FILES },
+  "add-host": { refusal: OWN_FILES },
   "remove-host": { refusal: OWN_FILES },
   "upgrade": { refusal: OWN_FILES },
 };

@@ -106,7 +106,7 @@ export async function reportServices(
 }
 
 /** The leader comes first. */
-async function runningMasters(
+export async function runningMasters(
   zk: ZooKeeper,
   node: ListedNode,
   signal: AbortSignal,

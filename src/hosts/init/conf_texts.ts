@@ -11,6 +11,7 @@ import { OperationError } from "../errors.ts";
 import { secureZooCfg } from "../secure/secure_files.ts";
 import { type Existing, MAIN_FILE, settingsOf, zooProperties } from "./existing.ts";
 import { editedText, type GeneratedFile } from "./generated_files.ts";
+import type { Hosts } from "./placement.ts";
 import type { Plan } from "./plan.ts";
 import {
   changed,
@@ -34,7 +35,7 @@ const ALL_ADDRESSES_NOTE =
 type Place = { key: string; line: number; lastLine: number };
 
 export async function confFiles(
-  plan: Plan,
+  plan: Hosts & Pick<Plan, "settings" | "zooSettings"> & { hasOwnServers?: boolean },
   old: Existing,
   { isSecure, serverTiming }: { isSecure: boolean; serverTiming?: unknown },
 ): Promise<GeneratedFile[]> {
@@ -73,7 +74,7 @@ export async function mainFileWith({ texts }: Existing, changes: Changes): Promi
 }
 
 /** A cluster that was closed before keeps its ports as they are: its running workers would not reach the next leader. */
-export function closedSettings({ settings }: Plan, old: Existing): Settings {
+export function closedSettings({ settings }: Pick<Plan, "settings">, old: Existing): Settings {
   const encrypts = !isOn(old.settings, KEYS.zookeeperSecure) && !settings.has(KEYS.httpSecure.name);
   return changed(settings, [
     [KEYS.zookeeperSecure.name, "true"],
@@ -185,7 +186,17 @@ function withHosts(text: string, hosts: readonly ListedHost[]): string {
   const lines: (string | undefined)[] = linesOf(text);
   const oldLines = new Map(old.map((host) => [format(host), lines[host.line - 1]]));
   const entries = hosts.map((host) => oldLines.get(format(host)) ?? format(host));
-  for (const { line } of old) lines[line - 1] = entries.shift();
+  const isKept = (text = "") => hosts.some((host) => oldLines.get(format(host)) === text);
+  for (const { line } of old) {
+    const [before = "", entry] = [lines[line - 1], entries.shift()];
+    const comment = isKept(before) ? undefined : /\s*#.*/.exec(before)?.[0];
+    // The comment of a host that leaves stays with its successor, or gets a line of its own.
+    lines[line - 1] = comment === undefined
+      ? entry
+      : entry === undefined || isKept(entry)
+      ? [comment.trim(), entry ?? []].flat().join("\n")
+      : entry + comment;
+  }
   return textOf([...lines, ...entries]);
 }
 

@@ -24,10 +24,14 @@ export function routesOf(all: readonly InspectedHost[]): Route[] {
     .flatMap((from) => {
       const own = all.filter(({ identity }) => identity !== from.identity)
         .flatMap(({ host: to, ports, usedPorts }) =>
-          ports.filter(({ port, clients }) =>
-            !usedPorts.includes(port) && clients.some(({ key }) => key === from.host.key)
+          ports.filter(({ port, clients, isOwn }) =>
+            clients.some(({ key }) => key === from.host.key) &&
+            // Only ZooKeeper's leader opens its peer port, and a listener there could keep a server from leading.
+            (isOwn && port !== 0 ? usedPorts.includes(port) && !from.isUnchanged : !usedPorts.includes(port))
           )
-            .map(({ port, isForServers }) => ({ to, name: to.name, port, isForServers }))
+            .map(({ port, isForServers, isOwn }) => (
+              { to, name: to.name, port, isForServers, ...isOwn && port !== 0 && { isPassive: true } }
+            ))
         );
       const existing = from.existingServers?.map(({ host: name, port }) => ({ name, port })) ?? [];
       return [...own, ...serviceRoutes(from, all), ...existing]

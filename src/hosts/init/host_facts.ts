@@ -26,6 +26,10 @@ export interface HostNeeds {
   readonly changesUser?: boolean;
   /** Whether no command is meant to run here: on a witness, or if a host check is all that is configured. */
   readonly needsNoCommand?: boolean;
+  /** Whether it belongs to a running cluster, whose doctor reports its warnings. */
+  readonly isMember?: boolean;
+  /** Whether that member gets no further daemon, so that only its names and connections matter. */
+  readonly isUnchanged?: boolean;
   /** The hosts to which they connect. */
   readonly names: readonly string[];
   /** The ports on which they listen, 0 for any free one, and the hosts that connect to each. */
@@ -35,6 +39,8 @@ export interface HostNeeds {
     clients: readonly Host[];
     /** Whether its clients are the other ZooKeeper servers. */
     isForServers?: boolean;
+    /** Whether a daemon of the running cluster has it already. */
+    isOwn?: boolean;
   }[];
   /** The port on which clients reach the program while this host leads. */
   readonly servicePort?: number;

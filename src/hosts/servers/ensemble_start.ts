@@ -175,16 +175,26 @@ export async function completeStart(
 
 /** Returns whether the server has confirmed. */
 async function sendVote(server: ZooServer, ensemble: Ensemble): Promise<boolean> {
+  return await sendWord(voteRequest(ensemble), server, ensemble) === VOTE;
+}
+
+/** Whether masterd's embedded server answers for this line of zoo.cfg. */
+export async function isEmbedded(server: ZooServer, ensemble: Ensemble): Promise<boolean> {
+  return /^Zookeeper version: \S+-masterd-/.test(await sendWord("srvr", server, ensemble));
+}
+
+/** The answer is empty if the server gives none. */
+async function sendWord(word: string, server: ZooServer, ensemble: Ensemble): Promise<string> {
   const { host: hostname, port } = await addressOf(server, ensemble);
   const send = async (signal: AbortSignal): Promise<string> => {
     const { openSocket } = transport(keyOf(ensemble));
     const socket = await openSocket({ hostname, port }, { serverName: server.host, signal });
-    return await ask(socket, voteRequest(ensemble), signal);
+    return await ask(socket, word, signal);
   };
   const { signal } = ensemble;
   const answer = await abandonAfter(send, { act: "Asking", timeoutMs: REQUEST_LIMIT_MS, signal })
     .catch(() => signal.throwIfAborted());
-  return answer === VOTE;
+  return answer ?? "";
 }
 
 /** A server whose client port tells nothing still shows what it is: only a leader has its peer port open. */

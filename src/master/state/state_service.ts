@@ -1,3 +1,6 @@
+import { readAddedHost } from "../../election/added_hosts.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { splitHostPort } from "../../config/values/host_port.ts";
 import { aborted } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { runTogether } from "../../base/async/run_together.ts";
@@ -154,6 +157,12 @@ export class StateService implements AsyncDisposable {
         readDigestKey(await options.zookeeper.connected(signal), options.configuration.zookeeper, {
           signal,
         }),
+      wasAdded: async (signal) =>
+        await readAddedHost(
+          await options.zookeeper.connected(signal),
+          splitHostPort(options.memory!.own).host,
+          { layout: electionLayout(options.configuration.zookeeper.namespace), signal },
+        ) !== undefined,
       logger,
       stopping: this.#stopping.signal,
     });

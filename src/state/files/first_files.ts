@@ -37,6 +37,8 @@ export interface FirstFilesOptions {
   readLast: (signal: AbortSignal) => Promise<Manifest | undefined>;
   /** Anybody may read a digest, and could test a guessed content against a plain one. */
   readKey: (signal: AbortSignal) => Promise<Uint8Array>;
+  /** Whether `masterd add-host` has added this host. */
+  wasAdded?: (signal: AbortSignal) => Promise<boolean>;
   logger: Logger;
   stopping: AbortSignal;
 }
@@ -108,24 +110,28 @@ export class FirstFiles {
 
   /**
    * Whether these originals need no operator: the cluster has begun with the same files, or with those of a chosen
-   * host. That is recorded, so it outlasts the choice, and ends if somebody changes the files.
+   * host, or this host had them when it was added. That is recorded, so it outlasts the choice, and ends if somebody changes the files.
    */
   async isSuperseded(
     path: LocalPath,
     files: readonly LocalFile[],
     { last, signal }: { last: Manifest | undefined; signal: AbortSignal },
   ): Promise<boolean> {
-    const { choice, peers } = this.#options;
+    const { choice, peers, wasAdded } = this.#options;
     const origin = last?.origins.get(path.name) ?? "";
     const tags = tagsOf(origin);
-    if (tags.length === 0 || path.record.backlog) return false;
+    if (path.record.backlog) return false;
     const [ofOrigin, ofFiles] = [shortHash(origin), shortHash(fingerprint(files))];
     const { superseded } = path.record;
     if (superseded === `${ofOrigin} ${ofFiles}`) return true;
     const isRuledOut = choice !== undefined && choice.paths.includes(path.name) &&
       tags.includes(tagOf(choice)) && peers.masterOn(choice.host) !== peers.own &&
       !superseded?.startsWith(ofOrigin);
-    if (!isRuledOut && !tags.includes(await this.#digestOf(path, files, signal))) return false;
+    // Only the first files of an added host are known to be no data of the service.
+    const isUntouched = superseded === undefined && path.record.origin === undefined;
+    const needsNoDecision = isRuledOut || isUntouched && await wasAdded?.(signal) ||
+      tags.length > 0 && tags.includes(await this.#digestOf(path, files, signal));
+    if (!needsNoDecision) return false;
     path.remember({ superseded: `${ofOrigin} ${ofFiles}` });
     return true;
   }

@@ -1,9 +1,11 @@
 /** What `init` checks before it writes: the planned files and the hosts. */
+import { cp } from "node:fs/promises";
 import { basename, join } from "node:path";
 import { ConfigError, type Problem } from "../../../base/config_error.ts";
 import type { Configuration } from "../../../config/configuration.ts";
 import { KEYS } from "../../../config/keys.ts";
 import { readConfiguration } from "../../../config/read_configuration.ts";
+import type { Loaded } from "../../../diagnosis/preflight/installation.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { OperationError } from "../../../hosts/errors.ts";
 import { HostCalls, type HostNote, mergeNotes } from "../../../hosts/host_calls.ts";
@@ -44,6 +46,7 @@ import { requireNoDataOnHosts } from "./security.ts";
 const CHECK_TIMEOUT_MS = 90_000;
 
 export interface Validated {
+  loaded: Loaded;
   configuration: Configuration;
   needs: HostNeeds[];
   masters: MasterDaemon[];
@@ -55,6 +58,8 @@ export async function validate(
   options: Directories & {
     clientPort: number;
     mayStayOpen: boolean;
+    /** Whether the copy also has the other files of conf. */
+    extendsConf?: boolean;
     cleanup: AsyncDisposableStack;
     tokens?: GeneratedFile;
     context: CommandContext;
@@ -68,6 +73,10 @@ export async function validate(
   const parent = await asLocalFileError("create a temporary directory", create);
   options.cleanup.defer(() => Deno.remove(parent, { recursive: true }));
   const confDir = join(parent, basename(options.confDir));
+  if (options.extendsConf) {
+    const copy = () => cp(options.confDir, confDir, { recursive: true, dereference: true });
+    await asLocalFileError(`copy ${options.confDir}`, copy);
+  }
   writeFiles(tokens ? [...files, tokens] : files, confDir);
   const loaded = await readConfiguration({
     confDir,
@@ -97,6 +106,7 @@ export async function validate(
   const usesUnits = hasPackageUser ||
     configuration.jobmanager.command?.units !== undefined;
   return {
+    loaded,
     configuration,
     masters: await listedMasters(configuration),
     needs: await hostNeeds(configuration, { ...options, usesUnits, hasPackageUser }),

@@ -1,0 +1,66 @@
+/**
+ * The records of `masterd add-host`, one for each host that it has added. A master learns from its record that the
+ * files which it finds at the saved paths need no decision. The command learns what an interrupted run has left to do.
+ * @module
+ */
+import * as v from "valibot";
+import {
+  type Acl,
+  isZkError,
+  joinPath,
+  orGone,
+  retryOnConnectionLoss,
+  type ZooKeeper,
+} from "#zookeeper";
+import { encodeJson, parseObject } from "../base/json_document.ts";
+import { Count, Printable, tryParse } from "../base/schema.ts";
+import { normalHost } from "../net/locality.ts";
+import type { ElectionLayout } from "./layout.ts";
+
+const FORMAT = 1;
+
+export type AddedHost = v.InferOutput<typeof AddedHost>;
+const AddedHost = v.object({
+  /** Until a replacement is complete: the former host with its login, which conf no longer has. */
+  replaces: v.optional(Printable),
+  /** With `replaces`: the ID of the ZooKeeper server that the former host had. */
+  serverId: v.optional(Count),
+});
+
+type Place = { layout: ElectionLayout; signal: AbortSignal };
+
+/** Undefined for a host that has joined the cluster in another way. */
+export async function readAddedHost(
+  zk: ZooKeeper,
+  host: string,
+  { layout, signal }: Place,
+): Promise<AddedHost | undefined> {
+  const path = pathOf(host, layout);
+  const node = await retryOnConnectionLoss(async () => {
+    await zk.sync(path, { signal });
+    return await orGone(zk.getData(path, { signal }));
+  }, { signal });
+  return node && (tryParse(AddedHost, parseObject(node.data)) ?? {});
+}
+
+/** Deletes the record if `record` is undefined. */
+export async function writeAddedHost(
+  zk: ZooKeeper,
+  { host, record }: { host: string; record: AddedHost | undefined },
+  { layout, acl, signal }: Place & { acl: readonly Acl[] },
+): Promise<void> {
+  const path = pathOf(host, layout);
+  await retryOnConnectionLoss(async () => {
+    if (record === undefined) return void await orGone(zk.delete(path, { signal }));
+    const data = encodeJson({ format: FORMAT, ...record });
+    await zk.createPath(layout.addedHosts, { acl, signal });
+    await zk.create(path, data, { acl, signal }).catch((error) => {
+      if (!isZkError(error, "NodeExists")) throw error;
+      return zk.setData(path, data, { signal });
+    });
+  }, { signal });
+}
+
+function pathOf(host: string, layout: ElectionLayout): string {
+  return joinPath(layout.addedHosts, normalHost(host));
+}
