@@ -24,6 +24,7 @@ const CONF_FILES = ["flink-conf.yaml", "config.yaml", "masters", "workers", "zoo
 const INSTALLING_COMMANDS = [
   "init",
   "install-units",
+  "apply",
   "deploy-cluster",
   "start-cluster",
   "start-zookeeper-quorum",

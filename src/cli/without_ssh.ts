@@ -23,6 +23,7 @@ const COUNTERPARTS: Readonly<Record<string, string>> = {
   "logs": onEachHost("masterd logs localhost"),
   "rolling-restart": RESTART,
   "migrate-zookeeper": "run `masterd migrate-zookeeper --local` on one host at a time",
+  "apply": `copy the configuration yourself, and ${RESTART}`,
   "deploy-cluster": `copy the configuration yourself, and ${RESTART}`,
   "secure":
     "stop all daemons, repeat the command once with --local, and copy the configuration to each host",

@@ -61,6 +61,7 @@ export class OperationLock implements AsyncDisposable {
   readonly #released = new AbortController();
   readonly #either: AnySignal;
   #zk: ZooKeeper | undefined;
+  #isHeld = false;
   #attempt: Promise<Holder | undefined> | undefined;
   #renewing: Promise<void> | undefined;
 
@@ -90,6 +91,11 @@ export class OperationLock implements AsyncDisposable {
   /** Aborts with the signal of the operation, and when another operation turns out to have the lock. */
   get signal(): AbortSignal {
     return this.#either.signal;
+  }
+
+  /** Whether the last attempt to write the lock has succeeded. */
+  get isHeld(): boolean {
+    return this.#isHeld;
   }
 
   /** For an operation that has waited for ZooKeeper: the first attempt may have met a restart of its servers. */
@@ -126,7 +132,11 @@ export class OperationLock implements AsyncDisposable {
     const limit = { act: "Locking the cluster", timeoutMs: STEP_LIMIT_MS, signal };
     return this.#attempt ??= this.#session(connectMs)
       .then((zk) => abandonAfter((signal) => this.#write(zk, signal), limit))
-      .catch(() => undefined).finally(() => this.#attempt = undefined);
+      .then((other) => {
+        this.#isHeld = other === undefined;
+        return other;
+      }, () => void (this.#isHeld = false))
+      .finally(() => this.#attempt = undefined);
   }
 
   async #session(timeoutMs: number): Promise<ZooKeeper> {

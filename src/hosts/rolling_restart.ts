@@ -33,6 +33,10 @@ export interface RestartPlan extends ClusterDaemons {
   readonly skipsValidation?: boolean;
   /** The restarted masters will require a token that the running workers do not send. */
   readonly hasWorkersFirst?: boolean;
+  /** Restarts only these. The other daemons of the plan must be healthy all the same. */
+  readonly only?: readonly ConfiguredDaemon[];
+  /** The time for a cluster that has just been changed to become healthy. */
+  readonly settleMs?: number;
   /** The time for each daemon to recover. */
   readonly timeoutMs: number;
 }
@@ -80,12 +84,14 @@ export class RollingRestart {
 
   /** Checks that the restart can be completed, and changes nothing but cool-downs. */
   async check(): Promise<void> {
-    const { isForced, servers, cluster } = this.#options;
+    const { isForced, masters, workers, servers, cluster } = this.#options;
     this.#maintenance = await cluster.maintenance();
-    if (!isForced) await this.#checkMasters();
+    if (!isForced && this.#selected([...masters, ...workers]).length > 0) {
+      await this.#checkMasters();
+    }
     if (!isForced && servers !== undefined) await this.#checkServers(servers);
     await this.#checkHosts();
-    if (this.#options.skipsValidation) return;
+    if (this.#options.skipsValidation || this.#selected(masters).length === 0) return;
     this.#rejectProblems(
       await cluster.validate(),
       "No daemon was restarted, because the program might not start again. Fix the cause, or use --no-validate.",
@@ -167,8 +173,9 @@ export class RollingRestart {
   }
 
   async #checkMasters(): Promise<void> {
-    if (this.#inService(this.#options.masters).length < 2) {
-      const others = this.#options.masters.length > 1 ? " that is not in maintenance" : "";
+    const { masters, settleMs } = this.#options;
+    if (this.#selected(masters).length > 0 && this.#inService(masters).length < 2) {
+      const others = masters.length > 1 ? " that is not in maintenance" : "";
       throw new OperationError(
         `There is only one master${others}, so the cluster has no leader while it restarts. ` +
           `Use --force to restart it, which also risks ${FORCE_RISKS}.`,
@@ -177,7 +184,7 @@ export class RollingRestart {
     // The restart may be the repair, and would end them anyway.
     await this.#options.cluster.endCoolDowns();
     this.#rejectProblems(
-      await this.#options.cluster.problems(),
+      await this.#options.cluster.problems(settleMs),
       "The cluster is not healthy. Fix it first (masterd doctor says how; masterd start-cluster starts stopped daemons), " +
         `or use --force, which risks an outage, ${FORCE_RISKS}.`,
     );
@@ -207,7 +214,7 @@ export class RollingRestart {
     const { masters, workers, servers = [], isForced, restarter } = this.#options;
     const checks = this.#hostChecks;
     const hosts = distinctHosts(
-      this.#inService([...masters, ...workers, ...servers]).map(({ host }) => host),
+      this.#inService(this.#selected([...masters, ...workers, ...servers])).map(({ host }) => host),
     );
     await checks.forEach(hosts, (host) => restarter.check(host));
     if (checks.exitCode === 0) return;
@@ -223,7 +230,7 @@ export class RollingRestart {
   async #restartServers(servers: readonly ServerDaemon[]): Promise<void> {
     const { cluster, isForced } = this.#options;
     const { servers: initial } = await cluster.ensemble();
-    let remaining = servers.filter((server) => {
+    let remaining = this.#selected(servers).filter((server) => {
       const { name = "unknown", isServing = false } = initial.get(server.id) ?? {};
       return !this.#skip(server, { state: name, isAvailable: isServing });
     });
@@ -248,10 +255,13 @@ export class RollingRestart {
   async #restartMasters(): Promise<void> {
     const { masters, cluster } = this.#options;
     let roles = await cluster.roles();
-    let remaining = masters.filter((master, index) =>
-      !this.#skip(master, { state: roles[index] ?? "unknown", isAvailable: isActive(roles[index]) })
-    );
     const roleOf = (master: MasterDaemon) => roles[masters.indexOf(master)];
+    let remaining = this.#selected(masters).filter((master) =>
+      !this.#skip(master, {
+        state: roleOf(master) ?? "unknown",
+        isAvailable: isActive(roleOf(master)),
+      })
+    );
     for (let switchovers = 0; remaining.length > 0;) {
       const next = await this.#until(
         "None of the remaining masters became leader or standby",
@@ -307,12 +317,17 @@ export class RollingRestart {
   }
 
   async #restartWorkers(): Promise<void> {
-    for (const worker of this.#options.workers) {
+    for (const worker of this.#selected(this.#options.workers)) {
       if (this.#skip(worker, { isAvailable: true })) continue;
       await this.#restart(worker);
       this.#finish(worker);
       await this.#untilHealthy(worker);
     }
+  }
+
+  #selected<Daemon extends ConfiguredDaemon>(daemons: readonly Daemon[]): Daemon[] {
+    const names = this.#options.only?.map(daemonName);
+    return daemons.filter((daemon) => names?.includes(daemonName(daemon)) ?? true);
   }
 
   #inService<Daemon extends ConfiguredDaemon>(daemons: readonly Daemon[]): Daemon[] {

@@ -98,7 +98,11 @@ function countClients(replies: readonly string[]): number {
   return counts.reduce((sum, count) => sum + Math.max(0, count - 1), 0);
 }
 
-function otherClusters(zookeeper: ZooKeeperConfiguration, signal: AbortSignal): Promise<string[]> {
+/** The paths of the other clusters that have a running master. */
+export function otherClusters(
+  zookeeper: ZooKeeperConfiguration,
+  signal: AbortSignal,
+): Promise<string[]> {
   const { quorum, root, namespace } = zookeeper;
   return abandonAfter(async (signal) => {
     await using zk = await connect(quorum, { ...clientOptions(zookeeper), signal });

@@ -1,4 +1,5 @@
 import { isDeepStrictEqual } from "node:util";
+import type { Problem } from "../base/config_error.ts";
 import { entryOfKey } from "../config/change_needs.ts";
 import { ALL_KEYS, KEYS } from "../config/keys.ts";
 import type { GivenSettings } from "../config/setting_resolver.ts";
@@ -69,6 +70,15 @@ export function lostToMisspelling(running: GivenSettings, wanted: GivenSettings)
   return [...wanted.misspelled.keys()].filter((name) =>
     !wanted.known.has(name) && !isDeepStrictEqual(valueOf(running, name), valueOf(wanted, name))
   );
+}
+
+/** The same as errors, for those who apply `wanted`. */
+export function misspellingProblems(running: GivenSettings, wanted: GivenSettings): Problem[] {
+  return lostToMisspelling(running, wanted).map((name) => {
+    const { key, place } = wanted.misspelled.get(name)!;
+    const message = `unknown key, so ${name} would no longer be set; correct or remove this key`;
+    return { ...place, key, message };
+  });
 }
 
 /** As it is written, or the default. */

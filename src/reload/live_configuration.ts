@@ -15,7 +15,7 @@ import {
   reloadConfiguredCluster,
 } from "../diagnosis/collect/configured_cluster.ts";
 import { requireLease } from "../diagnosis/preflight/lease_check.ts";
-import { type Changes, type DaemonRole, lostToMisspelling, planChanges } from "./changes.ts";
+import { type Changes, type DaemonRole, misspellingProblems, planChanges } from "./changes.ts";
 import { DriftCheck } from "./drift/drift_check.ts";
 import type { Setup } from "../config/change_needs.ts";
 import type { Change, CompareOptions } from "./comparison.ts";
@@ -122,7 +122,8 @@ export class LiveConfiguration {
     const before = await version();
     const wanted = await loadConfiguration(source);
     requireLease(wanted);
-    rejectMisspellings(this.#setup.given, wanted.given);
+    const misspellings = misspellingProblems(this.#setup.given, wanted.given);
+    if (misspellings.length > 0) throw new ConfigError(misspellings);
     const changes = planChanges(this.#setup.given, wanted.given, role);
     const configuration = resolveSettings(changes.given, source);
     const [hosts, onDisk] = role === "master"
@@ -146,13 +147,4 @@ export class LiveConfiguration {
       next: { ...hosts, masters, configuration },
     };
   }
-}
-
-function rejectMisspellings(running: GivenSettings, wanted: GivenSettings): void {
-  const problems = lostToMisspelling(running, wanted).map((name) => {
-    const { key, place } = wanted.misspelled.get(name)!;
-    const message = `unknown key, so ${name} would no longer be set; correct or remove this key`;
-    return { ...place, key, message };
-  });
-  if (problems.length > 0) throw new ConfigError(problems);
 }

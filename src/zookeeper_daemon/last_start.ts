@@ -64,9 +64,12 @@ export function sourceLine(zooCfgText: string): string {
 
 /** The text of zoo.cfg at the last start; undefined if that was not recorded. */
 export async function readStartedZooCfg(dataDir: string): Promise<string | undefined> {
-  const source = parseJavaProperties(await readConfig(dataDir)).find(({ key }) =>
-    key === SOURCE_KEY
-  );
+  return startedZooCfgIn(await readConfig(dataDir));
+}
+
+/** The same from the text of a generated configuration. */
+export function startedZooCfgIn(config: string): string | undefined {
+  const source = parseJavaProperties(config).find(({ key }) => key === SOURCE_KEY);
   return source && Buffer.from(source.value, "base64url").toString();
 }
 

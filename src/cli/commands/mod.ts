@@ -1,4 +1,5 @@
 // Every start of masterd loads these declarations, so they import the code of their commands only in `load`.
+export * from "./apply/command.ts";
 export * from "./check_config/command.ts";
 export * from "./cluster_control/command.ts";
 export * from "./clusters/command.ts";

@@ -98,6 +98,7 @@ const VARIANTS: Readonly<Record<string, Variant>> = {
   "reload": { refusal: "Flink reads its configuration only at its start" },
   "init": { refusal: OWN_FILES },
   "secure": { refusal: OWN_FILES },
+  "apply": { refusal: OWN_FILES },
   "deploy-cluster": { refusal: OWN_FILES },
   "remove-host": { refusal: OWN_FILES },
   "upgrade": { refusal: OWN_FILES },

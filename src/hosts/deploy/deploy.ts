@@ -61,20 +61,34 @@ export interface DeployOptions {
   readonly calls?: HostCalls;
 }
 
+export interface DeployResult {
+  readonly exitCode: number;
+  readonly hasSwitched: boolean;
+}
+
 /** Copies the local installation to other hosts, and prints the result of each. */
 export async function deployTo(
   hosts: readonly Host[],
   operation: Operation,
-  { mode = "deploy", isPartial, isForced, calls }: DeployOptions = {},
-): Promise<{ exitCode: number; hasSwitched: boolean }> {
+  options: DeployOptions = {},
+): Promise<DeployResult> {
+  await using deployment = new Deployment(hosts, operation, options.calls);
+  return await (await prepareVersions(deployment, operation, options))();
+}
+
+/** Transfers the files and makes all checks, which changes no host. Returns the function that switches the hosts. */
+export async function prepareVersions(
+  deployment: Deployment,
+  operation: Operation,
+  options: DeployOptions,
+): Promise<() => Promise<DeployResult>> {
+  const { mode = "deploy", isForced } = options;
   const { installation, signal } = operation;
   const problem = await whyNotDeployable(installation);
   if (problem !== undefined) throw new OperationError(problem);
   const parts = PARTS.filter((part) => part !== "conf" || !hasSystemConf(installation));
   const manifest = () =>
     readManifest(installation.homeDir, { parts, version: installation.version, signal });
-  await using deployment = new Deployment(hosts, operation, calls);
-  const hasSwitched = () => deployment.targets.some(({ progress }) => progress.kind === "switched");
   try {
     if (mode === "rollback") await deployment.stagePrevious();
     else if (mode === "dry-run") await deployment.preview(await manifest());
@@ -89,6 +103,21 @@ export async function deployTo(
     if (mode !== "install") await checkKeyOfVersions(deployment, operation);
     if (mode === "rollback" && !isForced) await checkTokensOfRollback(deployment, operation);
     await checkFenceFilesOfVersions(deployment, { ...operation, isForced });
+    return () => switchVersions(deployment, operation, { ...options, serial });
+  } catch (error) {
+    deployment.printSummary();
+    throw error;
+  }
+}
+
+async function switchVersions(
+  deployment: Deployment,
+  operation: Operation,
+  { mode = "deploy", isPartial, isForced, serial }: DeployOptions & { serial?: Serial },
+): Promise<DeployResult> {
+  const { installation } = operation;
+  const hasSwitched = () => deployment.targets.some(({ progress }) => progress.kind === "switched");
+  try {
     await deployment.switch({ isPartial, isDryRun: mode === "dry-run" });
     if (mode !== "dry-run") await deployment.updatePathCopies();
     if (mode === "deploy" || mode === "install") {
@@ -108,7 +137,7 @@ export async function deployTo(
         `[WARN] --${mode} does not cover ${installation.confDir}, which has no versions.`,
       );
     } else {
-      const ready = hosts.filter((host) => !deployment.hasFailed(host));
+      const ready = deployment.hosts.filter((host) => !deployment.hasFailed(host));
       exitCode = await deployConfiguration(ready, operation, { isForced, mode }) || exitCode;
     }
   }
@@ -116,7 +145,7 @@ export async function deployTo(
 }
 
 /** Such a configuration is copied like that of a package. */
-function hasSystemConf({ homeDir, confDir }: Installation): boolean {
+export function hasSystemConf({ homeDir, confDir }: Installation): boolean {
   return homeDir === SYSTEM.homeDir && confDir === SYSTEM.confDir;
 }
 
@@ -281,8 +310,17 @@ export async function installOnNewHosts(
 export async function deployConfiguration(
   hosts: readonly Host[],
   operation: Operation,
-  { isForced, mode, calls = new HostCalls(operation) }: Omit<DeployOptions, "isPartial"> = {},
+  options: Omit<DeployOptions, "isPartial"> = {},
 ): Promise<number> {
+  return await (await prepareConfiguration(hosts, operation, options))();
+}
+
+/** Makes the checks of `deployConfiguration()`, and returns the function that copies the files. */
+export async function prepareConfiguration(
+  hosts: readonly Host[],
+  operation: Operation,
+  { isForced, mode, calls = new HostCalls(operation) }: Omit<DeployOptions, "isPartial"> = {},
+): Promise<() => Promise<number>> {
   const { installation, signal } = operation;
   const { confDir } = installation;
   // The checksum of gzip detects an incomplete transfer.
@@ -303,16 +341,19 @@ export async function deployConfiguration(
   const serial = mode === "install" ? own ?? next : next;
   const prefix = `$(mkdir -p ${directory} 2>/dev/null && [[ -w ${directory} ]] || echo sudo -n)`;
   const record = writeSerialCommand(serial, { directory, prefix });
-  await writeOwnSerial(record, operation);
   const script = `${prefix} bash -pc ${
     quoted(withoutComments(receiveScript))
   } masterd ${directory} && ${record}`;
-  await calls.forEach(
-    hosts.filter((host) => calls.failureOf(host) === undefined),
-    (host) => pipeToShell(host, script, { ...operation, input: new Blob([stdoutBytes]).stream() }),
-  );
-  calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);
-  return calls.exitCode;
+  return async () => {
+    await writeOwnSerial(record, operation);
+    await calls.forEach(
+      hosts.filter((host) => calls.failureOf(host) === undefined),
+      (host) =>
+        pipeToShell(host, script, { ...operation, input: new Blob([stdoutBytes]).stream() }),
+    );
+    calls.printSummary((_, failure) => failure?.reason ?? `copied ${confDir}`);
+    return calls.exitCode;
+  };
 }
 
 /** For commands that edit conf: throws if they could not deploy it. `calls` gets the hosts that fail. */

@@ -43,7 +43,7 @@ type Preparation = Pick<Target, "layout" | "progress">;
  * until this object is disposed. A host whose connection ends before the switch removes what it has received.
  */
 export class Deployment implements AsyncDisposable {
-  readonly #hosts: readonly Host[];
+  readonly hosts: readonly Host[];
   readonly #operation: Operation;
   readonly #calls: HostCalls;
   readonly #sessions: ShellSession[] = [];
@@ -53,7 +53,7 @@ export class Deployment implements AsyncDisposable {
   readonly stagedDir = `${this.#staging}/version`;
 
   constructor(hosts: readonly Host[], operation: Operation, calls = new HostCalls(operation)) {
-    this.#hosts = hosts;
+    this.hosts = hosts;
     this.#operation = operation;
     this.#calls = calls;
   }
@@ -64,7 +64,7 @@ export class Deployment implements AsyncDisposable {
   }
 
   get targets(): Target[] {
-    return this.#hosts.flatMap((host) => this.#targets.get(host) ?? []);
+    return this.hosts.flatMap((host) => this.#targets.get(host) ?? []);
   }
 
   hasFailed(host: Host): boolean {
@@ -210,7 +210,7 @@ export class Deployment implements AsyncDisposable {
     prepare: (session: ShellSession, host: Host) => Promise<Preparation>,
   ): Promise<void> {
     const { installation: { homeDir }, ssh, signal } = this.#operation;
-    await this.#call(this.#hosts, async (host) => {
+    await this.#call(this.hosts, async (host) => {
       const session = await ShellSession.open(host, { homeDir, ssh, signal });
       this.#sessions.push(session);
       this.#targets.set(host, { host, session, ...await prepare(session, host) });

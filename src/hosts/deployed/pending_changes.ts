@@ -97,15 +97,17 @@ export async function checkChanges(
   if (pending.missed.some(isMet)) {
     throw new OperationError(`${outcome}. ${catchUpAdvice(pending.missed, ["deploy-cluster"])}`);
   }
-  const lacksTokens = pending.hosts.some(({ inUse }) =>
-    inUse.some(({ role, setup }) =>
-      role === "worker" && setup.configuration.tokenFile === undefined
-    )
-  );
-  return {
-    ...plan,
-    hasWorkersFirst: lacksTokens && pending.wanted.configuration.tokenFile !== undefined,
-  };
+  return { ...plan, hasWorkersFirst: needsWorkersFirst(pending) };
+}
+
+/** Whether restarted masters would require a token that the running workers do not send. */
+export function needsWorkersFirst({ hosts, wanted }: Survey): boolean {
+  return wanted.configuration.tokenFile !== undefined &&
+    hosts.some(({ inUse }) =>
+      inUse.some(({ role, setup }) =>
+        role === "worker" && setup.configuration.tokenFile === undefined
+      )
+    );
 }
 
 /** What remains to be done after a deployment. */

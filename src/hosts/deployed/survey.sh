@@ -19,6 +19,11 @@ for name in "${@:6}"; do
 done
 # A process that waits for a dead network file system blocks the search.
 LC_ALL=C timeout 20 bash --norc -pc "$4" bash "$5" | report processes
+# Apache ZooKeeper has its generated configuration as an argument, and that records the zoo.cfg of its start.
+printf '%s\n' /proc/[0-9]*/cmdline | timeout 20 xargs grep -hsz '^/.*/masterd-zoo\.cfg$' | while IFS= read -r -d '' file; do
+  { printf '%s\0' "$file" && cat "${file%/*}/myid" && printf '\0' && grep '^masterd\.source=' "$file"; } 2>/dev/null | report server
+done
+[[ ! -e $home/state/server-directories ]] || echo | report had-server
 running_units "$home" "$conf" | report units
 for file in {"$pids","$home/run",{/run,/run/user/*}/masterd*}/masterd-*.reload; do
   report_file "$file" record -

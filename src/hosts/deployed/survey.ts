@@ -22,10 +22,16 @@ import {
   readHostFiles,
   setupOf,
   setupOfRecord,
+  zooCfgOf,
 } from "../../reload/setup.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import { confDirOf, DAEMON_COMMANDS, DAEMON_WORDS, isOfKind } from "../daemons/discovery.ts";
-import { isSameProcess, parseProcesses, processSearch } from "../daemons/process_table.ts";
+import {
+  isSameProcess,
+  parseProcesses,
+  type ProcessDetails,
+  processSearch,
+} from "../daemons/process_table.ts";
 import {
   type ConfiguredDaemon,
   distinctHosts,
@@ -38,6 +44,8 @@ import type { Installation, Operation } from "../installation.ts";
 import { runShell } from "../ssh.ts";
 import { UNIT_FUNCTIONS } from "../units/daemon_units.ts";
 import surveyScript from "./survey.sh" with { type: "text" };
+import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
+import { startedZooCfgIn } from "../../zookeeper_daemon/last_start.ts";
 import { localHostTest } from "../../config/local_host.ts";
 
 /** A host that has answered. */
@@ -52,7 +60,11 @@ export interface SurveyedHost {
   /** The files that a rollback would restore. */
   readonly previous?: Setup;
   /** What its masters and workers run with. For a daemon that does not tell, that is `current` on any other host. */
-  readonly inUse: readonly { role: DaemonRole; setup: Setup }[];
+  readonly inUse: readonly { role: DaemonRole; setup: Setup; port?: number }[];
+  /** The running servers that tell with which zoo.cfg they were started. */
+  readonly servers: readonly { id?: number; zooCfg: ZooCfg }[];
+  /** Whether this installation has ever run a server there. */
+  readonly hasRunServer: boolean;
 }
 
 export interface Survey {
@@ -98,8 +110,11 @@ export async function surveyHosts(hosts: readonly Host[], options: SurveyOptions
   return { wanted, hosts: answers.flat(), asked: [...hosts, ...local] };
 }
 
-/** Adds the hosts that only the deployed lists name. */
-export async function withFormerHosts(survey: Survey, operation: Operation): Promise<WiderSurvey> {
+/** Adds the hosts that only the deployed lists name, and those of `masters`. */
+export async function withFormerHosts(
+  survey: Survey,
+  { masters = [], ...operation }: Operation & { masters?: readonly string[] },
+): Promise<WiderSurvey> {
   const { wanted, hosts, asked } = survey;
   const deployed = hosts.flatMap(({ host, current, inUse }) => [
     ...inUse.map(({ setup }) => setup),
@@ -115,8 +130,15 @@ export async function withFormerHosts(survey: Survey, operation: Operation): Pro
     distinctHosts(all).filter(({ key }) => !known.some((host) => host.key === key));
   const formerOf = (kind: keyof typeof KINDS) =>
     without(lists.flatMap((list) => list[kind]), lists[0]![kind]);
+  const logins = [...deployed, ...hosts.flatMap(({ previous }) => previous ?? [])]
+    .flatMap((setup) => setup.masters ?? []);
+  const named = await locateHosts(
+    masters.map((name) =>
+      logins.find(({ host }) => normalHost(host) === normalHost(name)) ?? { host: name }
+    ),
+  );
   const former = {
-    master: formerOf("master"),
+    master: without([...formerOf("master"), ...named], lists[0]!.master),
     worker: formerOf("worker"),
     server: formerOf("server"),
   };
@@ -270,13 +292,21 @@ async function interpret(
     masterNames(onDisk).isDisjointFrom(masterNames(wanted));
   const current = isForeign ? undefined : onDisk;
   const inUse = ROLES.filter((role) => running.has(role)).flatMap((role) => {
-    const told = records.filter((record) => record.role === role).flatMap(({ setup }) =>
-      setup ?? []
-    )
-      .map((record) => setupOfRecord(record, { wanted: wanted.given, source }));
-    const setups = told.length > 0 || host.isLocal || !current ? told : [current];
-    return setups.map((setup) => ({ role, setup }));
+    const told = records.filter((record) => record.role === role && record.setup).map((record) => ({
+      role,
+      setup: setupOfRecord(record.setup!, { wanted: wanted.given, source }),
+      port: webPortOf(processes.find((one) => isSameProcess(one, record))!),
+    }));
+    return told.length > 0 || host.isLocal || !current ? told : [{ role, setup: current }];
   });
+  const started = all("server").map(({ bytes }) => bytes.toString().split("\0")).filter(([file]) =>
+    processes.some((one) => one.argv.includes(file!) && isOwn(confDirOf(one)))
+  );
+  const servers = [...Map.groupBy(started, ([file]) => file).values()].flatMap(([fields]) => {
+    const zooCfg = zooCfgOf(startedZooCfgIn(fields![2] ?? ""), source);
+    return zooCfg ? { id: Number(fields![1]) || undefined, zooCfg } : [];
+  });
+  const hidesDaemons = ROLES.some((role) => running.has(role)) && records.length === 0;
   return {
     host,
     identity: `${identity} ${home}`,
@@ -285,9 +315,15 @@ async function interpret(
     current,
     previous: await parseFiles(filesOf("previous"), source),
     inUse,
-    hasOtherUsers: uid !== "0" && ROLES.some((role) => running.has(role)) &&
-      records.length === 0 && processes.some((process) => `${process.uid}` !== uid),
+    servers,
+    hasRunServer: all("had-server").length > 0,
+    hasOtherUsers: uid !== "0" && (hidesDaemons || started.length > servers.length) &&
+      processes.some((process) => `${process.uid}` !== uid),
   };
+}
+
+function webPortOf({ argv }: ProcessDetails): number | undefined {
+  return argv.includes("--webui-port") ? Number(argv[argv.indexOf("--webui-port") + 1]) : undefined;
 }
 
 /** In an invalid file, defaults would stand for the values in use. */

@@ -5,6 +5,7 @@ import { loadZooCfg } from "../../../config/syntax/conf_file.ts";
 import { formatHostPort } from "../../../config/values/host_port.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import {
+  type ClusterDaemons,
   controlDaemons,
   startEach,
   stopDaemons,
@@ -123,24 +124,32 @@ export async function stopCluster(context: CommandContext): Promise<number> {
   rejectScriptSettings(context.options);
   const { configuration } = await loadFor(context);
   return await runOperation(context, configuration, async (operation) => {
-    const calls = new HostCalls(operation);
     const servers = await managedServers(configuration, operation);
-    const daemons = await findDeployedDaemons({
+    return await stopDeployed({
       masters: await configuredMasters(configuration),
       workers: await configuredWorkers(configuration),
       ...servers.length > 0 && { servers },
-    }, { ...operation, calls });
-    const { setup } = daemons;
-    const { zookeeper } = setup?.configuration ?? configuration;
-    // Without the roles, the order of the stop is not ideal, but the cluster must stop all the same.
-    const readLeadership = () =>
-      currentLeadership(setup ?? { configuration }, operation).catch(() => undefined);
-    return await stopDaemons(daemons, {
-      ...operation,
-      calls,
-      readLeadership,
-      findOtherUsers: () => findOtherUsers(zookeeper, operation.signal),
-    });
+    }, { ...operation, configuration });
+  });
+}
+
+/** Stops these daemons, and those of their kinds that conf no longer lists. Returns the exit code. */
+export async function stopDeployed(
+  listed: ClusterDaemons,
+  { configuration, ...operation }: Operation & { configuration: Configuration },
+): Promise<number> {
+  const calls = new HostCalls(operation);
+  const daemons = await findDeployedDaemons(listed, { ...operation, calls });
+  const { setup } = daemons;
+  const { zookeeper } = setup?.configuration ?? configuration;
+  // Without the roles, the order of the stop is not ideal, but the cluster must stop all the same.
+  const readLeadership = () =>
+    currentLeadership(setup ?? { configuration }, operation).catch(() => undefined);
+  return await stopDaemons(daemons, {
+    ...operation,
+    calls,
+    readLeadership,
+    findOtherUsers: () => findOtherUsers(zookeeper, operation.signal),
   });
 }
 

@@ -35,21 +35,13 @@ export async function removeHost(context: CommandContext): Promise<number> {
   const loaded = await loadFor(context);
   const configuration = requireZooKeeper(loaded, "there is no election to leave");
   requireLease(loaded);
-  const { zookeeper, jobmanager } = configuration;
   return await runExclusively(context, configuration, async (operation) => {
     const removal = {
       ...await planRemoval(operand, configuration, operation),
       isLocalOnly: context.options.flag("local"),
     };
-    const request: Request = {
-      name: formatHost(removal.host.name),
-      configuration,
-      context,
-      layout: electionLayout(zookeeper.namespace),
-      acl: nodeAcl(zookeeper),
-      timeoutMs: switchoverTimeoutMs(jobmanager.command),
-      signal: operation.signal,
-    };
+    const { signal } = operation;
+    const request = requestFor(formatHost(removal.host.name), { configuration, context, signal });
     await inZooKeeper(request, (zk) => requireMember(zk, removal, request));
     const reachable = await findReachable(removal, operation);
     const { host } = removal;
@@ -71,8 +63,23 @@ export async function removeHost(context: CommandContext): Promise<number> {
   });
 }
 
+/** `name` is a host, or the address of one master. */
+export function requestFor(
+  name: string,
+  call: Pick<Request, "configuration" | "context" | "signal">,
+): Request {
+  const { zookeeper, jobmanager } = call.configuration;
+  return {
+    ...call,
+    name,
+    layout: electionLayout(zookeeper.namespace),
+    acl: nodeAcl(zookeeper),
+    timeoutMs: switchoverTimeoutMs(jobmanager.command),
+  };
+}
+
 /** Each step has its own session, because the calls of hosts between them can take minutes. */
-async function inZooKeeper(
+export async function inZooKeeper(
   { configuration, signal }: Request,
   step: (zk: ZooKeeper) => Promise<void>,
 ): Promise<void> {
@@ -95,7 +102,8 @@ async function requireMember(zk: ZooKeeper, removal: Removal, request: Request):
   throw new OperationError([printable(problem), ...witnessNote(removal)].join("\n"));
 }
 
-async function bar(zk: ZooKeeper, request: Request): Promise<void> {
+/** Moves leadership away, and keeps the host from leading. */
+export async function bar(zk: ZooKeeper, request: Request): Promise<void> {
   const { name, configuration: { zookeeper }, signal } = request;
   await recordAction(zk, "remove-host", { zookeeper, detail: name, signal });
   await markOperation(zk, { zookeeper, signal });
@@ -104,7 +112,9 @@ async function bar(zk: ZooKeeper, request: Request): Promise<void> {
   // A master that ignores the entry is stopped next.
   if (outcome.kind !== "refused") return;
   const refusal = `${name} was not removed: ${outcome.problem}.`;
-  if (outcome.ignoresForce) throw new OperationError(printable(refusal));
+  if (outcome.ignoresForce || request.context.command !== "remove-host") {
+    throw new OperationError(printable(refusal));
+  }
   throw new OperationError(printable(
     `${refusal} With --force, it is removed even if no other ` +
       `master takes over, which also risks ${FORCE_RISKS}.`,

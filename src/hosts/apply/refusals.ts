@@ -1,0 +1,105 @@
+/** What `masterd apply` checks before its first step, so that it does not leave a change half done. */
+import { ConfigError, type Problem } from "../../base/config_error.ts";
+import { listed } from "../../base/text/phrases.ts";
+import { KEYS } from "../../config/keys.ts";
+import { statusForRestart } from "../../diagnosis/cluster_status.ts";
+import { checkServerTicks } from "../../diagnosis/preflight/lease_check.ts";
+import type { Loaded } from "../../diagnosis/preflight/installation.ts";
+import { misspellingProblems } from "../../reload/changes.ts";
+import type { Operation } from "../installation.ts";
+import { requireRights } from "../units/rights.ts";
+import { otherClusters } from "../zookeeper_users.ts";
+import type { Observation } from "./observation.ts";
+import { describeDaemons, hostNames, type Work } from "./plan.ts";
+import { refusal } from "./step.ts";
+
+/** A host that misses a change would return with the former settings. In maintenance, it cannot lead with them. */
+export function requireHosts({ unreachable, daemons }: Observation): void {
+  const needed = unreachable.filter(({ host }) =>
+    !daemons.some(({ daemon, isInMaintenance }) => daemon.host.key === host.key && isInMaintenance)
+  );
+  if (needed.length === 0) return;
+  const names = hostNames(needed.map(({ host }) => host));
+  throw refusal(
+    `${names} ${needed.length > 1 ? "do" : "does"} not answer. Fix that, and repeat the command. ` +
+      `To go on without a host that is down, first run masterd maintenance on ${
+        needed[0]!.host.name
+      }.`,
+    { exitCode: needed[0]!.failure?.exitCode },
+  );
+}
+
+/** Throws if the daemons would lose a setting, or calculate their lease from the wrong ticks. */
+export function requireSafeSettings(cluster: Observation, loaded: Loaded): void {
+  const { wanted, daemons } = cluster;
+  const problems: Problem[] = daemons.flatMap(({ daemon, setup }) =>
+    setup && daemon.kind !== "server" ? misspellingProblems(setup.given, wanted.given) : []
+  );
+  const changesTicks = daemons.some(({ changes }) =>
+    changes.some(({ name }) => name === KEYS.tickTime.name || name.endsWith("(tickTime)"))
+  );
+  if (changesTicks && wanted.zooCfg && cluster.listed.servers.length > 0) {
+    problems.push(...checkServerTicks(loaded, { ...wanted.zooCfg, file: "conf/zoo.cfg" }));
+  }
+  const distinct = new Map(problems.map((problem) => [problem.key, problem]));
+  if (distinct.size > 0) throw new ConfigError([...distinct.values()]);
+}
+
+/** Throws if a step is known to fail. */
+export async function requireFeasible(
+  { cluster, work }: { cluster: Observation; work: Work },
+  operation: Operation,
+): Promise<void> {
+  const { stop, order, starts, restarts, strays } = work;
+  const { snapshot, leader, surplus, daemons } = cluster;
+  const moves = surplus.some(({ leader }) => leader) || leader && restarts.includes(leader);
+  if (moves && !stop && snapshot?.election.pause) {
+    throw refusal("the service must move, and failover is paused. Run masterd resume first.");
+  }
+  const servers = starts.filter(({ kind }) => kind === "server");
+  if (!stop && order.first === "masters" && order.isForTicks && servers.length > 0) {
+    throw refusal(
+      `${describeDaemons(servers)} would start with longer ticks than the masters assume. ` +
+        "Apply the change without the new tickTime first.",
+    );
+  }
+  if (stop?.withServers) await requireOnlyUser(cluster, operation.signal);
+  const stopped = [
+    ...stop ? daemons.filter(({ state }) => state === "running").map(({ daemon }) => daemon) : [],
+    ...strays,
+    ...surplus.flatMap(({ isReached, daemons }) => isReached ? daemons : []),
+  ];
+  await requireRights({ ...operation, verb: "stop", daemons: stopped });
+  await requireRights({ ...operation, verb: "restart", daemons: restarts });
+}
+
+/** What would prevent the restarts even after the deployment. The plan's other steps may be a repair. */
+export function findObstacles(
+  { snapshot, surplus, daemons, listed }: Observation,
+  { stop, starts, restarts, reloaded }: Work,
+): string[] {
+  const repairs = starts.length + surplus.length + reloaded.length;
+  if (snapshot === undefined || stop || restarts.length === 0 || repairs > 0) return [];
+  const expected = snapshot.masters.filter(({ expected }) => expected);
+  const masters = snapshot.masters.map((master) => {
+    const own = daemons.find(({ daemon }) => daemon === listed.masters[expected.indexOf(master)]);
+    return own && master.configuration
+      ? { ...master, configuration: { ...master.configuration, unapplied: [...own.changes] } }
+      : master;
+  });
+  return statusForRestart({ ...snapshot, masters }).obstacles.map(({ sentence }) => sentence);
+}
+
+async function requireOnlyUser(
+  { survey, wanted }: Observation,
+  signal: AbortSignal,
+): Promise<void> {
+  const { zookeeper } = (survey.deployed[0] ?? wanted).configuration;
+  const others = await otherClusters(zookeeper, signal).catch(() => []);
+  signal.throwIfAborted();
+  if (others.length === 0) return;
+  throw refusal(
+    `ZooKeeper must stop, and is also used by ${listed(others)}. ` +
+      "First run masterd stop-cluster in the directory of each of those services.",
+  );
+}
