@@ -1,5 +1,6 @@
 // Every start of masterd loads these declarations, so they import the code of their commands only in `load`.
 export * from "./add_host/command.ts";
+export * from "./apply/command.ts";
 export * from "./check_config/command.ts";
 export * from "./cluster_control/command.ts";
 export * from "./clusters/command.ts";

@@ -36,7 +36,9 @@ const ENSEMBLE_SIZE = 3;
 
 /** Returns conf as it is if the host already has its place. */
 export function placeAddedHost(request: AdditionRequest, old: Existing): Placement {
-  const hosts = request.replaces === undefined ? withHost(request, old) : withSuccessor(request, old);
+  const hosts = request.replaces === undefined
+    ? withHost(request, old)
+    : withSuccessor(request, old);
   const { quorum, lines } = !hadOwnServers(old)
     ? followEnsemble(request, old)
     : request.replaces === undefined
@@ -119,7 +121,11 @@ function withSuccessor({ host, isWitness, replaces }: AdditionRequest, old: Exis
   return { masters, workers, witnesses };
 }
 
-function addServers({ host, isWitness }: AdditionRequest, old: Existing, hosts: Hosts): ServerChanges {
+function addServers(
+  { host, isWitness }: AdditionRequest,
+  old: Existing,
+  hosts: Hosts,
+): ServerChanges {
   const same = { quorum: quorumOf(old), lines: [] };
   if (old.servers.length >= ENSEMBLE_SIZE) {
     if (!isWitness || serverOn(host.host, old)) return same;
@@ -143,7 +149,10 @@ function addServers({ host, isWitness }: AdditionRequest, old: Existing, hosts: 
   };
 }
 
-function replaceServer({ host: { host }, replaces }: AdditionRequest, old: Existing): ServerChanges {
+function replaceServer(
+  { host: { host }, replaces }: AdditionRequest,
+  old: Existing,
+): ServerChanges {
   const server = serverOn(replaces!, old);
   if (server === undefined) return { quorum: quorumOf(old), lines: [] };
   const own = serverOn(host, old);
@@ -189,7 +198,9 @@ function addressOn(host: string, old: Existing): string {
 function lineOn(host: string, model: Existing["servers"][number], old: Existing): string {
   const prefix = `${formatHost(model.host)}:`.toLowerCase();
   return old.zooSettings.get(`server.${model.id}`)!.split(";").map((part) =>
-    part.toLowerCase().startsWith(prefix) ? `${formatHost(host)}:${part.slice(prefix.length)}` : part
+    part.toLowerCase().startsWith(prefix)
+      ? `${formatHost(host)}:${part.slice(prefix.length)}`
+      : part
   ).join(";");
 }
 

@@ -22,7 +22,8 @@ export async function findDirectory(
   { ssh, signal }: ShellOptions,
 ): Promise<ServiceDirectory | undefined> {
   const search = processSearch([DAEMON_COMMANDS.standalonesession]).map(quoted).join(" bash ");
-  const script = `printf '\\nmasterd-processes '; LC_ALL=C timeout 20 bash --norc -pc ${search} | base64 -w 0`;
+  const script =
+    `printf '\\nmasterd-processes '; LC_ALL=C timeout 20 bash --norc -pc ${search} | base64 -w 0`;
   const { output } = await runShell(host, script, { ssh, signal });
   const table = Buffer.from(valueIn(output, "masterd-processes") ?? "", "base64").toString();
   const directories = parseProcesses(table)
@@ -32,7 +33,8 @@ export async function findDirectory(
   for (const confDir of new Set(directories)) {
     const inspection = `set -- ${quoted(confDir)}\n${withoutComments(directoryScript)}`.trim();
     const { output } = await runShell(host, inspection, { ssh, signal });
-    const [, servers, program] = /^(\d+) (.+)$/.exec(valueIn(output, "masterd-service") ?? "") ?? [];
+    const [, servers, program] = /^(\d+) (.+)$/.exec(valueIn(output, "masterd-service") ?? "") ??
+      [];
     if (program !== undefined) return { host, confDir, program, hasOwnServers: servers !== "0" };
   }
 }

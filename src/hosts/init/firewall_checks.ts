@@ -27,10 +27,18 @@ export function routesOf(all: readonly InspectedHost[]): Route[] {
           ports.filter(({ port, clients, isOwn }) =>
             clients.some(({ key }) => key === from.host.key) &&
             // Only ZooKeeper's leader opens its peer port, and a listener there could keep a server from leading.
-            (isOwn && port !== 0 ? usedPorts.includes(port) && !from.isUnchanged : !usedPorts.includes(port))
+            (isOwn && port !== 0
+              ? usedPorts.includes(port) && !from.isUnchanged
+              : !usedPorts.includes(port))
           )
             .map(({ port, isForServers, isOwn }) => (
-              { to, name: to.name, port, isForServers, ...isOwn && port !== 0 && { isPassive: true } }
+              {
+                to,
+                name: to.name,
+                port,
+                isForServers,
+                ...isOwn && port !== 0 && { isPassive: true },
+              }
             ))
         );
       const existing = from.existingServers?.map(({ host: name, port }) => ({ name, port })) ?? [];

@@ -1,6 +1,6 @@
 import { listed } from "../../base/text/phrases.ts";
 import { deployFiles, requireDeployable } from "../deploy/deploy.ts";
-import type { Host } from "../host.ts";
+import { configuredServers, type Host } from "../host.ts";
 import { HostCalls } from "../host_calls.ts";
 import { daemonCommand, masterdCommand, type Operation } from "../installation.ts";
 import { reloadCluster } from "../reload.ts";
@@ -59,7 +59,12 @@ async function clearHost({ host, server }: Removal, operation: Operation): Promi
   const { installation } = operation;
   const args = ["remove-units", "--local", ...server ? ["--keep-zookeeper"] : []];
   const calls = new HostCalls(operation);
+  // A host that was replaced while it was down returns with its former server.
+  const servers = server ? [] : await configuredServers(installation).catch(() => []);
   await calls.run([
+    ...servers.length > 1
+      ? [daemonCommand("stop-all", { kind: "server", host, id: 0 }, installation)]
+      : [],
     daemonCommand("stop-all", { kind: "worker", host, instance: 0 }, installation),
     daemonCommand("stop-all", { kind: "master", host }, installation),
     { host, command: masterdCommand(args, installation) },

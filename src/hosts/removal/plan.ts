@@ -15,7 +15,7 @@ import {
 } from "../host.ts";
 import { findHostName } from "../host_names.ts";
 import type { Operation } from "../installation.ts";
-import { scriptPath } from "../../os/own_program.ts";
+import { quoted } from "../../base/text/shell_word.ts";
 
 /** What the configuration says about a host that is to be removed. */
 export interface Removal {
@@ -75,27 +75,11 @@ export async function planRemoval(
 export function witnessNote({ host: { name }, server }: Removal): string[] {
   if (server === undefined) return [];
   const fact = `${name} stays as a witness, because it has ZooKeeper server ${server.id}.`;
-  const rename =
-    `On another host, write the new host into server.${server.id} of conf/zoo.cfg, conf/witnesses, ` +
-    "and high-availability.zookeeper.quorum of each service.";
-  const steps = server.canBeReplaced
-    ? [
-      `On ${name}, run ${
-        scriptPath("zookeeper.sh")
-      } stop and masterd remove-units --local. If it is dead, keep it off.`,
-      rename,
-      "Run masterd deploy-cluster, start-cluster, and rolling-restart --zookeeper.",
-    ]
-    : [
-      `Run masterd state export FILE and stop-cluster, and on ${name} remove-units --local.`,
-      rename,
-      "Run masterd deploy-cluster. If you use daemon units, run install-units --local on the new host.",
-      "Run masterd start-zookeeper-quorum, state import FILE, and start-cluster.",
-    ];
-  const condition = server.canBeReplaced
-    ? "To replace it, while all other servers work:"
-    : "The service needs that server, and must stop if you replace it:";
-  return [`${fact} ${condition}`, ...steps.map((step, index) => `  ${index + 1}. ${step}`)];
+  const command = `masterd add-host NEW --replace ${quoted(name)} --all`;
+  const advice = server.canBeReplaced
+    ? `To move that server to another host: ${command}`
+    : `The service needs that server. To move it, first add hosts with masterd add-host until there are three servers, and then run: ${command}`;
+  return [`${fact} ${advice}`];
 }
 
 /** The first daemon on the host, under any of its names. */

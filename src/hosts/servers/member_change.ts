@@ -23,11 +23,12 @@ export interface RunningServer extends Seat {
 export type MemberChange =
   | { readonly kind: "none" }
   /** `reason` follows the word "because". */
-  | { readonly kind: "unsafe"; readonly reason: string }
+  | { readonly kind: "unsafe"; readonly former: readonly Seat[]; readonly reason: string }
   | RollingChange;
 
 export interface RollingChange {
   readonly kind: "rolling";
+  readonly former: readonly Seat[];
   readonly leaving: readonly Seat[];
   readonly joining: readonly Seat[];
   /** The servers that stay, and run with the former list. */
@@ -55,14 +56,14 @@ export function planMemberChange(
   if (behind.some(({ view }) => keyOf(view) !== keyOf(former))) {
     const reason = "the ZooKeeper servers have not completed an earlier change of conf/zoo.cfg. " +
       "Apply that one first";
-    return { kind: "unsafe", reason };
+    return { kind: "unsafe", former, reason };
   }
   const [leaving, joining] = [without(former, wanted), without(wanted, former)];
   const [gone, come] = [votersOf(leaving), votersOf(joining)];
   if (gone.length > 1 || come.length > 1) {
     const reason = "the old and the new ZooKeeper servers could form two quorums. " +
       "Add, replace or remove one server at a time";
-    return { kind: "unsafe", reason };
+    return { kind: "unsafe", former, reason };
   }
   const isSuccession = joining.some(({ id }) => leaving.some((one) => one.id === id));
   const stops = isSuccession ? "first" : gone.length > 0 && come.length > 0 ? "after-one" : "last";
@@ -70,10 +71,11 @@ export function planMemberChange(
   const [before, after] = [votersOf(former).length, votersOf(wanted).length];
   const lacksLeaver = !isSuccession && gone.some((one) => !has(running, one));
   const hasBegun = outdated.length < wanted.length - joining.length;
-  const costsQuorum = Math.min(before, after) < 3 || (stops === "after-one"
-    ? before === 4 || before === 3 && lacksLeaver && !hasBegun
-    : before === 4 && lacksLeaver);
-  return { kind: "rolling", leaving, joining, outdated, stops, costsQuorum };
+  const costsQuorum = Math.min(before, after) < 3 ||
+    (stops === "after-one"
+      ? before === 4 || before === 3 && lacksLeaver && !hasBegun
+      : before === 4 && lacksLeaver);
+  return { kind: "rolling", former, leaving, joining, outdated, stops, costsQuorum };
 }
 
 export function has(seats: readonly Seat[], seat: Seat): boolean {

@@ -62,7 +62,9 @@ export async function retireServer(
   const move = `bash -pc ${words.map(quoted).join(" ")}`;
   // A closed server has a user of its own.
   if (!(await runShell(host, `${move} || sudo -n ${move}`, operation)).failure) return;
-  output.printError(`[WARN] Cannot move the data of the former ${daemonName(server)} out of ${dataDir}.`);
+  output.printError(
+    `[WARN] Cannot move the data of the former ${daemonName(server)} out of ${dataDir}.`,
+  );
 }
 
 /**
@@ -78,14 +80,20 @@ export async function awaitServers(
 ): Promise<void> {
   const { zooCfg, installation, output, signal } = operation;
   const late = (members: readonly SurveyedMember[]): SurveyedMember[] =>
-    members.filter(({ server, standing }) => ids.includes(server.id) && !standings.includes(standing.kind));
+    members.filter(({ server, standing }) =>
+      ids.includes(server.id) && !standings.includes(standing.kind)
+    );
   const survey = async (): Promise<SurveyedMember[]> => {
     const members = await surveyMembers(operation);
     const plan = planFor(members, { zooCfg, authority: "operator" });
-    if (plan.kind === "vote" && plan.sources.length === 1 && plan.sources[0]!.server.id === source) {
+    if (
+      plan.kind === "vote" && plan.sources.length === 1 && plan.sources[0]!.server.id === source
+    ) {
       await tellToVote(plan.voters, operation);
     }
-    output.progress(late(members).length > 0 ? `waiting for ZooKeeper ${named(late(members))}` : "");
+    output.progress(
+      late(members).length > 0 ? `waiting for ZooKeeper ${named(late(members))}` : "",
+    );
     return members;
   };
   const timeoutMs = Math.max(MIN_WAIT_MS, readTimeouts(installation.environment).startMs);
@@ -98,6 +106,8 @@ export async function awaitServers(
   const advice = explainWait(members)?.advice ??
     "masterd quorum-status shows the servers, and masterd logs says why";
   throw new OperationError(
-    `ZooKeeper ${named(late(members))} did not become ready within ${timeoutMs / 1000} seconds. ${advice}.`,
+    `ZooKeeper ${named(late(members))} did not become ready within ${
+      timeoutMs / 1000
+    } seconds. ${advice}.`,
   );
 }

@@ -89,7 +89,10 @@ async function add(call: Call): Promise<void> {
   } catch (error) {
     if (!(error instanceof OperationError)) throw error;
     // The refusals of apply say that nothing was changed.
-    const message = error.message.replace(/^Nothing was changed/, "The replacement is not complete");
+    const message = error.message.replace(
+      /^Nothing was changed/,
+      "The replacement is not complete",
+    );
     throw new OperationError(message, { cause: error, exitCode: EXIT_NOT_COMPLETED });
   }
   output.print(printable(`${host.host} is part of the cluster.`));
@@ -123,7 +126,9 @@ async function printRest(edit: Edit | undefined, call: Call): Promise<void> {
   const ids = (await listOtherServices(configuration, signal)).running.map(({ id }) => id);
   if (ids.length === 0) return;
   output.printError(printable(
-    `[WARN] ${listed(ids)} still use${ids.length > 1 ? "" : "s"} the former list of ZooKeeper servers${
+    `[WARN] ${listed(ids)} still use${
+      ids.length > 1 ? "" : "s"
+    } the former list of ZooKeeper servers${
       replaces === undefined ? "" : `, with ${replaces}`
     }. Repeat this command with --all.`,
   ));

@@ -83,7 +83,11 @@ async function findOthers(all: AllServices): Promise<Service[]> {
           "Run the command without --all in the directory of each service, first in the one that runs ZooKeeper",
       ));
     }
-    services.push({ ...directory, id, add: (options) => addIn(directory, { ...all, ...options, id }) });
+    services.push({
+      ...directory,
+      id,
+      add: (options) => addIn(directory, { ...all, ...options, id }),
+    });
   }
   return services;
 }
@@ -102,7 +106,11 @@ async function locate(
   });
   // The host that is replaced may be about to fail.
   const rank = ({ name, isLocal }: Host): number =>
-    isLocal ? 0 : all.replaces !== undefined && includes([{ host: all.replaces }], { host: name }) ? 2 : 1;
+    isLocal
+      ? 0
+      : all.replaces !== undefined && includes([{ host: all.replaces }], { host: name })
+      ? 2
+      : 1;
   for (const place of places.toSorted((a, b) => rank(a.host) - rank(b.host))) {
     const directory = await findDirectory(place, all);
     if (directory !== undefined) return directory;

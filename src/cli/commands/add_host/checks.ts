@@ -88,7 +88,9 @@ function requireSharedStorage({ configuration, old, installation }: AdditionChec
   );
 }
 
-async function requireDeviceFile({ request: { host }, configuration }: AdditionCheck): Promise<void> {
+async function requireDeviceFile(
+  { request: { host }, configuration }: AdditionCheck,
+): Promise<void> {
   if (configuration.fencing === undefined) return;
   const path = await deviceFileOf(host.host, configuration.confDir);
   if (existsSync(path)) return;
@@ -105,9 +107,12 @@ async function besideDaemons(
 ): Promise<HostNeeds[]> {
   const { request: { replaces }, configuration, old, installation } = check;
   const before = await hostNeeds(configuration, { ...installation, clientPort: check.clientPort });
-  const hasUnits = (await findUnits(installation)).some(({ systemd }) => systemd.scope === "system");
+  const hasUnits = (await findUnits(installation)).some(({ systemd }) =>
+    systemd.scope === "system"
+  );
   const all = needs.map((one): HostNeeds => {
-    const isSuccessor = replaces !== undefined && includes([{ host: replaces }], { host: one.host.name });
+    const isSuccessor = replaces !== undefined &&
+      includes([{ host: replaces }], { host: one.host.name });
     const former = isSuccessor ? undefined : before.find(({ host }) => host.key === one.host.key);
     const isOpen = (port: number) => former?.ports.some((other) => other.port === port);
     return {
@@ -121,14 +126,20 @@ async function besideDaemons(
     };
   });
   // The zoo.cfg of a service that uses other servers may be the example.
-  return hadOwnServers(old) ? all : all.filter(({ host }) => !isLoopback(host.name) || host.isLocal);
+  return hadOwnServers(old)
+    ? all
+    : all.filter(({ host }) => !isLoopback(host.name) || host.isLocal);
 }
 
 /** A new server with data of its own could be elected, and would then overwrite that of the cluster. */
 function requireEmptyServers(hosts: readonly InspectedHost[], { old }: AdditionCheck): void {
-  const places = hosts.filter(({ host, server }) => server && !includes(old.servers, { host: host.name }))
+  const places = hosts.filter(({ host, server }) =>
+    server && !includes(old.servers, { host: host.name })
+  )
     .flatMap(({ host, storedData, dataDirs = [] }) =>
-      storedData.filter(({ path }) => dataDirs.includes(path)).map(({ path }) => `${path} on ${host.name}`)
+      storedData.filter(({ path }) => dataDirs.includes(path)).map(({ path }) =>
+        `${path} on ${host.name}`
+      )
     );
   if (places.length === 0) return;
   throw refusal(

@@ -46,11 +46,15 @@ export async function prepareEdit(call: Call): Promise<Edit | "unused" | undefin
     if (isOfAll(context)) return "unused";
     throw refusal(`${call.replaces} is not a host of this cluster, according to conf`);
   }
-  const ensemble = hadOwnServers(old) ? [] : await readEnsembleHosts(configuration, operation.signal);
+  const ensemble = hadOwnServers(old)
+    ? []
+    : await readEnsembleHosts(configuration, operation.signal);
   const request = { host, isWitness, replaces: former?.host, ensemble };
   const placement = placeAddedHost(request, old);
   const hasSameName = former !== undefined && includes([former], host);
-  const isNew = hasSameName ? await isNewMachine(former, call) : (await filesOf(placement, old)).length > 0;
+  const isNew = hasSameName
+    ? await isNewMachine(former, call)
+    : (await filesOf(placement, old)).length > 0;
   if (!isNew && isListed) return undefined;
   if (!isNew && isOfAll(context)) return "unused";
   if (!isNew) {
@@ -81,7 +85,8 @@ async function check(
     await requireDeployable(others, { ...operation, calls: new HostCalls(operation) });
   }
   const found = await checkAddition(draft, { ...operation, request, configuration, old, context });
-  const addsMaster = includes(placement.masters, host) && (former !== undefined || !includes(old.masters, host));
+  const addsMaster = includes(placement.masters, host) &&
+    (former !== undefined || !includes(old.masters, host));
   const isVirtual = addsMaster && found?.virtualization !== "none";
   const implied = isVirtual
     ? fenceFallback(placement.settings, old.settings, { arePhysical: false, hasNewMaster: true })

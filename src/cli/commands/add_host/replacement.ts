@@ -32,7 +32,8 @@ export function readRecord(call: Call): Promise<AddedHost | undefined> {
 /** For a host that keeps its name: whether no earlier run has begun, and the name leads to a machine without daemons. */
 export async function isNewMachine(former: ListedHost, call: Call): Promise<boolean> {
   if ((await readRecord(call))?.replaces !== undefined) return false;
-  return !(await ask({ ...former, ...call.host.user && { user: call.host.user } }, call))?.running.size;
+  return !(await ask({ ...former, ...call.host.user && { user: call.host.user } }, call))?.running
+    .size;
 }
 
 /** Throws unless the cluster can do without that host, or the host can hand over. */
@@ -49,7 +50,8 @@ export async function requireReplaceable(
     );
   }
   const name = formatHost(former);
-  const isOnFormer = (participant: string) => findMaintenance([{ name }], participant) !== undefined;
+  const isOnFormer = (participant: string) =>
+    findMaintenance([{ name }], participant) !== undefined;
   const hasSameName = includes([host], { host: former });
   await inElection(call, async (zk, request) => {
     // The session of a host that has just failed has yet to expire.
@@ -59,7 +61,8 @@ export async function requireReplaceable(
         return `a master of the former ${former} still runs on another machine. Switch that off first`;
       }
       const leads = leader !== undefined &&
-        (!isOnFormer(leader.participant) || await askStatus(configuration, leader.participant, { signal }));
+        (!isOnFormer(leader.participant) ||
+          await askStatus(configuration, leader.participant, { signal }));
       if (leads) return undefined;
       output.progress("waiting for a leader");
       const claim = await claimProblem(zk, { ...request, name });
