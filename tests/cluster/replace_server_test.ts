@@ -37,7 +37,7 @@ for (const hasLoopbackLines of firstOrAll(0, [true, false])) {
       for (const id of [1, 2, 3]) {
         const [old, operator, added] = [id, id + 1, id + 3].map((number) => network.host(number));
         await old!.kill();
-        // The steps of "Replace a host" in docs/operations.md.
+        // The separate commands still do what add-host does.
         await succeed(
           operator!,
           `sed -i 's/${old!.name}/${added!.name}/' conf/zoo.cfg conf/flink-conf.yaml conf/masters`,

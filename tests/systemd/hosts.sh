@@ -102,7 +102,7 @@ await_machine_end() { # N
 on() { # [USER@]N COMMAND...
   local user=root
   [[ "$1" != *@* ]] || user="${1%@*}"
-  timeout 400 ssh -F /dev/null -i "${hosts_dir}/key" -o "UserKnownHostsFile=${hosts_dir}/known" \
+  timeout "${LIMIT_S:-400}" ssh -F /dev/null -i "${hosts_dir}/key" -o "UserKnownHostsFile=${hosts_dir}/known" \
     -o BatchMode=yes -o ConnectTimeout=20 "${user}@10.77.0.${1: -1}" "${@:2}"
 }
 

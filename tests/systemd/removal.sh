@@ -58,14 +58,10 @@ remove_dead_host() {
   echo "ok: the dead host did not lead after its boot"
 }
 
-# The steps that remove-host prints.
+# The command that remove-host prints.
 replace_witness() {
-  on 1 "/usr/lib/masterd/bin/zookeeper.sh stop && masterd remove-units --local"
+  masterd add-host host4 --replace host1 --all
   power_off 1
-  on 2 "sed -i s/host1/host4/ /etc/masterd/{zoo.cfg,witnesses,flink-conf.yaml}"
-  masterd deploy-cluster
-  masterd start-cluster
-  masterd rolling-restart --zookeeper
   is_healthy masterd
   echo "ok: the witness is replaced"
 }

@@ -68,7 +68,7 @@ case_without_ssh() {
   for n in 1 2 3; do run "${n}" 'rm /root/.ssh/id_*; ./masterd install-units --local --start'; done
   run 1 './masterd status --wait=180; echo 4711 | ./masterd state put order'
 
-  # The steps that remove-host prints for a server, but with copies instead of a deployment.
+  # The replacement of a server without SSH.
   power_off "${generation}1"
   boot "${generation}4"
   for n in 2 3; do run "${n}" 'sed -i s/host1/host4/ conf/{zoo.cfg,masters,flink-conf.yaml}'; done

@@ -1,0 +1,176 @@
+import assert from "node:assert/strict";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
+import type { Host } from "../support/hosts/host.ts";
+import { rights, whyNot } from "../support/hosts/namespaces.ts";
+import { Network } from "../support/hosts/network.ts";
+import { until } from "../support/until.ts";
+import { Cluster } from "./cluster.ts";
+import { writeDebianHosts } from "./host_problems.ts";
+import { assertEqualTrees, killAfterEachStep, StateWriter } from "./interruptions.ts";
+
+/** Starts a cluster from its first host. Commands run on host2, which stays in all tests. */
+async function start(network: Network, { masters, servers, server = "apache" }: {
+  masters: number;
+  servers: number;
+  server?: string;
+}) {
+  const names = (count: number) => network.hosts.slice(0, count).map(({ name }) => name);
+  const cluster = await Cluster.prepare(network, {
+    masters: names(masters).map((name) => `${name}:8081   # rack of ${name}`),
+    workers: [],
+    servers: names(servers),
+    sessionTimeoutMs: 10_000,
+    conf: `masterd.cluster.managed: true\nmasterd.zookeeper.server: ${server}\n`,
+  });
+  const operator = network.host(2);
+  const run = async (command: string, { code = 0, on = operator } = {}): Promise<string> => {
+    const outcome = await cluster.run(on, command, { limitS: 600 });
+    const text = [...outcome.lines, outcome.errors].join("\n");
+    assert.equal(outcome.code, code, `${command}\n${text}`);
+    return text;
+  };
+  await cluster.install([operator]);
+  await run("echo quorumListenOnAllIPs=true >>conf/zoo.cfg && ./masterd apply");
+  /** Runs the command, or kills it after each step. Returns how often the service has started meanwhile. */
+  const add = async (args: string, { isKilled }: { isKilled: boolean }): Promise<number> => {
+    const { epoch } = await cluster.leads();
+    const command = `add-host ${args}`;
+    await (isKilled ? killAfterEachStep(cluster, command, { on: operator }) : run(`./masterd ${command}`));
+    await run("./masterd status --wait 60");
+    await cluster.leads();
+    const { overlaps, leaderships } = cluster.commandLog;
+    assert.deepEqual(overlaps, []);
+    const epochs = leaderships.map((one) => one.epoch);
+    assert.deepEqual(epochs, epochs.toSorted((a, b) => Number(a - b)));
+    return epochs.filter((one) => one > epoch).length;
+  };
+  return { cluster, operator, run, add };
+}
+
+function daemonsOn(host: Host): string[] {
+  return [...host.processes().values()].filter((line) => / jobmanager |QuorumPeerMain/.test(line));
+}
+
+Deno.test({
+  name: `add-host makes a single server an ensemble, with its data${whyNot}`,
+  ignore: !rights,
+  async fn({ step }) {
+    await using network = await Network.start({ hosts: 3 });
+    const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+
+    await step("a refusal leaves conf as it was", async () => {
+      const before = await run("cat conf/*");
+      assert.match(await run("./masterd add-host host3 --replace hots1", { code: 1 }), /hots1 is not a host/);
+      assert.match(await run("./masterd add-host host3 --replace host1", { code: 1 }), /no quorum without/);
+      assert.equal(await run("cat conf/*"), before);
+    });
+
+    await step("the third host gets a master, and two hosts a server", async () => {
+      await using writer = new StateWriter(cluster, network.hosts);
+      await writer.assertNothingLost(operator);
+      await add("host3", { isKilled: shortOrFull(false, true) });
+      await writer.assertNothingLost(network.host(3));
+      assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
+      assert.equal((await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length, 3);
+      assert.match(await run("./masterd add-host host3"), /Nothing to do/);
+    });
+    await assertEqualTrees(cluster, operator);
+  },
+});
+
+// Each of these takes several minutes.
+for (const _ of firstOrAll(0, ["all"])) {
+  Deno.test({
+    name: `add-host replaces hosts, however often it is killed${whyNot}`,
+    ignore: !rights,
+    async fn({ step }) {
+      await using network = await Network.start({ hosts: 5 });
+      await Promise.all(network.hosts.map(writeDebianHosts));
+      const { cluster, operator, run, add } = await start(network, { masters: 3, servers: 3 });
+      const [first, , third, fourth, fifth] = network.hosts as [Host, Host, Host, Host, Host];
+      {
+        await using writer = new StateWriter(cluster, network.hosts);
+
+        await step("a dead host", async () => {
+          await run("./masterd switchover host1:8081");
+          await third.kill();
+          assert.ok(await add("host5 --replace host3", { isKilled: true }) <= 1);
+          await writer.assertNothingLost(fifth);
+          assert.match(await run("grep ^server conf/zoo.cfg"), /server\.4=host5:/);
+        });
+
+        await step("a running leader", async () => {
+          await run("./masterd switchover host1:8081");
+          assert.equal(await add("host4 --replace host1", { isKilled: true }), 1);
+          await writer.assertNothingLost(fourth);
+          assert.deepEqual(daemonsOn(first), []);
+          await run("! grep -v '#' conf/zoo.cfg conf/flink-conf.yaml | grep host1", { on: first });
+          assert.match(await run("cat conf/masters"), /^host4:8081 +# rack of host1$/m);
+        });
+      }
+      await assertEqualTrees(cluster, operator);
+
+      await step("the dead host neither leads nor votes when it returns", async () => {
+        await third.boot();
+        await operator.reaches(third);
+        await run("bin/zookeeper.sh start 3 && bin/jobmanager.sh start host3 8081", { on: third });
+        const doctor = () => cluster.run(operator, "./masterd doctor");
+        await until(doctor, ({ lines }) => /Removed, but still running/.test(lines.join("\n")));
+        await run("./masterd switchover host3:8081", { code: 1 });
+        for (const on of [fourth, fifth]) await run("bin/zookeeper.sh stop-all", { on });
+        await until(() => cluster.run(operator, "./masterd quorum-status"), ({ code }) => code !== 0);
+        const wait = await cluster.run(operator, "./masterd quorum-status --wait 10");
+        assert.match(wait.lines.join("\n") + wait.errors, /host2.*not serving/);
+        await run("./masterd start-cluster --wait 120 || ./masterd quorum-status");
+        await run("./masterd remove-host host3");
+        assert.deepEqual(daemonsOn(third), []);
+      });
+    },
+  });
+
+  Deno.test({
+    name: `add-host adds a witness, and replaces a host under its name${whyNot}`,
+    ignore: !rights,
+    async fn({ step }) {
+      await using network = await Network.start({ hosts: 4 });
+      const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+      const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
+      await run("echo 42 | ./masterd state put answer -");
+
+      await step("a witness gets only a server", async () => {
+        await add("host3 --witness", { isKilled: false });
+        assert.match(daemonsOn(third).join("\n"), /^[^\n]*QuorumPeerMain[^\n]*$/);
+      });
+
+      await step("a host that has lost its disk keeps its name", async () => {
+        await run("./masterd switchover host2:8081");
+        await first.kill();
+        await first.boot();
+        await operator.reaches(first);
+        await run(`rm -rf "$PWD"`, { on: first });
+        assert.equal(await add("host1 --replace host1", { isKilled: false }), 0);
+        assert.match(await run("./masterd state get answer", { on: first }), /^42/);
+        assert.match(await run("./masterd add-host host1 --replace host1"), /Nothing to do/);
+      });
+
+      await step("a fourth server is added, and apply removes another one", async () => {
+        await add("host4 --witness", { isKilled: false });
+        await run("sed -i /host3/d conf/zoo.cfg conf/witnesses && sed -i s/,host3:2181// conf/flink-conf.yaml");
+        await run("./masterd apply");
+        assert.deepEqual([third, fourth].map((host) => daemonsOn(host).length), [0, 1]);
+      });
+      await assertEqualTrees(cluster, operator);
+    },
+  });
+
+  Deno.test({
+    name: `add-host refuses the data of the embedded server${whyNot}`,
+    ignore: !rights,
+    async fn() {
+      await using network = await Network.start({ hosts: 3 });
+      const { run } = await start(network, { masters: 2, servers: 1, server: "embedded" });
+      assert.match(await run("./masterd add-host host3", { code: 1 }), /embedded server .*state export/);
+      await run("! grep host3 conf/*");
+    },
+  });
+}
