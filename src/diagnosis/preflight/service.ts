@@ -50,7 +50,7 @@ function masterHosts({ loaded: { configuration }, masters }: Installation): stri
 /** One master is left after the removal of a lost host. */
 function* drbdProblems({ loaded, masters }: Installation): Generator<string> {
   if (drbdOf(loaded.configuration.jobmanager.command) === undefined || masters.length <= 2) return;
-  yield `supports two masters, but there are ${masters.length}; make the third host a witness (init --witness)`;
+  yield `supports two masters, but there are ${masters.length}; make the third host a witness (--witness of init or add-host)`;
 }
 
 function* addressProblems(installation: Installation): Generator<string> {

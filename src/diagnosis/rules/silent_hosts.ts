@@ -11,7 +11,8 @@ import { isUnreachable } from "./unreachable_masters.ts";
 /** Starting a daemon does not help where nothing replies: a running host refuses connections to a closed port. */
 export const CHECK_HOST =
   "Check the power and the network of each host that does not answer. If it is up, check that no firewall blocks the " +
-  "ports in conf/masters and conf/zoo.cfg, and that its daemons are not frozen";
+  "ports in conf/masters and conf/zoo.cfg, and that its daemons are not frozen. " +
+  "If it is lost for good, run `masterd add-host NEW --replace HOST`";
 
 /** One finding instead of one for each daemon of the host. */
 export const HOST_DOWN: Rule = rule({

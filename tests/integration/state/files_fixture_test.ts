@@ -54,7 +54,8 @@ function namedRecord({ homeDir }: MasterdHome): unknown {
 
 /** Whether the file `db` of host b needs no operator after `TAGGED_MANIFEST`. */
 async function isSuperseded(
-  { record = "{}", content = "else", changedMs = STAT.changedMs, choice }: {
+  { record = "{}", content = "else", changedMs = STAT.changedMs, choice, wasAdded = false }: {
+    wasAdded?: boolean;
     record?: string;
     content?: string;
     changedMs?: number;
@@ -79,6 +80,7 @@ async function isSuperseded(
     },
     readLast: () => Promise.resolve(last),
     readKey: () => Promise.resolve(new TextEncoder().encode("key")),
+    wasAdded: () => Promise.resolve(wasAdded),
     logger: createLogger("files"),
     stopping: signal,
   });
@@ -99,6 +101,12 @@ Deno.test("the tags of a stored origin name the choice and the files of the firs
 Deno.test("a stored record of superseded files holds until they change", async () => {
   assert.ok(await isSuperseded({ record: SUPERSEDED_RECORD }));
   assert.ok(!await isSuperseded({ record: SUPERSEDED_RECORD, changedMs: 4, choice: CHOICE }));
+});
+
+Deno.test("only the first files of an added host need no decision", async () => {
+  assert.ok(await isSuperseded({ wasAdded: true }));
+  assert.ok(!await isSuperseded({ wasAdded: true, record: SUPERSEDED_RECORD, changedMs: 4 }));
+  assert.ok(!await isSuperseded({ wasAdded: true, record: '{"origin":"1a"}' }));
 });
 
 Deno.test("a stored record of a path is read completely", async () => {

@@ -470,7 +470,7 @@ Masters and workers:
     remedy: >-
       If its host is up, start the master with `masterd start-cluster`. If the master runs already,
       check firewalls and `rest.bind-address`. If the host is gone for good,
-      [replace it](operations.md#replace-a-host). Run `masterd remove-host HOST` only if the cluster
+      [replace it](operations.md#replace-a-host) with `masterd add-host NEW --replace HOST`. Run `masterd remove-host HOST` only if the cluster
       is to have one master less.
   masters-unreachable:
     meaning: >-
@@ -867,7 +867,9 @@ Hosts:
       is down or cut off.
     remedy: >-
       Check the power and the network of that host. If it is up, check that no firewall blocks the
-      ports in `conf/masters` and `conf/zoo.cfg`, and that its daemons are not frozen.
+      ports in `conf/masters` and `conf/zoo.cfg`, and that its daemons are not frozen. If it is
+      lost for good, [replace it](operations.md#replace-a-host) with `masterd add-host NEW --replace
+      HOST`.
   host-trouble:
     meaning: >-
       A [directory or the log of a master](monitoring.md#trouble-on-a-host) is full, almost full,

@@ -81,7 +81,7 @@ export function reportServers(
   if (names.length !== 1 || needs.length === 1) return;
   context.printError(
     `warning: while ${names[0]} is down, there is no leader; to survive the failure of any host, ` +
-      "add --witness HOST, a third host that runs only a ZooKeeper server, or later run masterd add-host HOST",
+      "add --witness HOST, a third host that runs only a ZooKeeper server; once the cluster runs, use masterd add-host HOST",
   );
 }
 

@@ -260,7 +260,7 @@ async function turnOff(zk: ZooKeeper, state: MaintenanceState, request: Request)
   const isListed = hasMaster || workerHosts.map(formatHost).some(isPart);
   if (!isListed && state.entries.some((entry) => isPart(entry.name) && isRemoval(entry))) {
     const message =
-      `${name} was removed; to use it again, first add it to conf/masters or conf/workers`;
+      `${name} was removed; to use it again, run \`masterd add-host ${name}\``;
     return { outcome: "refused", message };
   }
   const { queue, masters: running } = await leaveMaintenance(zk, name, request);

@@ -34,7 +34,7 @@ Deno.test("a removal deletes only the lines of its host, keeps its login, and sp
       "ann",
       1,
     ]);
-    assert.match(witnessNote(removal).join(), /state export/);
+    assert.match(witnessNote(removal).join(), /first add hosts.*add-host NEW --replace/);
     await unlistHost(removal, { confDir });
     assert.equal(read("masters"), "# ours\n192.0.2.20:8081 # last\n");
     assert.equal(read("workers"), "192.0.2.20\n");
