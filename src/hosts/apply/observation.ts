@@ -98,7 +98,7 @@ export async function observeCluster(
     wanted: survey.wanted,
     survey,
     listed,
-    daemons: withReports(daemons, { masters: listed.masters, places }),
+    daemons: withReports(daemons, { masters: listed.masters, places, survey }),
     surplus: findSurplus(survey, { listed, snapshot }),
     disruptive: [...pending.changes.filter(ofService), ...await movesOnDisk(survey, operation)],
     missed: pending.missed.filter(ofService),
@@ -121,7 +121,7 @@ export function answerOf(
 }
 
 /** The new settings may name files that do not exist yet. */
-async function takeSnapshot(
+export async function takeSnapshot(
   configuration: Configuration,
   signal: AbortSignal,
 ): Promise<ClusterSnapshot | undefined> {
@@ -209,27 +209,55 @@ async function observeServer(
 }
 
 /**
- * Adds the changes that only the masters see, such as those of masterd.secrets-dir. Until the deployment, only the
- * master of this host sees them, and the others will follow.
+ * Adds the changes that only a master itself sees: those of a master that does not tell its settings, and those of
+ * keys in masterd.secrets-dir. It compares itself with its own disk, which may be wrong, so the others do not count.
  */
 function withReports(
   daemons: readonly ObservedDaemon[],
-  { masters, places }: { masters: readonly MasterDaemon[]; places: ClusterSnapshot["masters"] },
+  { masters, places, survey }: {
+    masters: readonly MasterDaemon[];
+    places: ClusterSnapshot["masters"];
+    survey: WiderSurvey;
+  },
 ): ObservedDaemon[] {
   return daemons.map((observed) => {
-    const place = places[masters.findIndex((master) => master === observed.daemon)];
+    const { daemon, changes, setup } = observed;
+    const place = places[masters.findIndex((master) => master === daemon)];
+    const hasTold = setup !== undefined && setup !== answerOf(daemon.host, survey)?.current;
     const reported = (place?.configuration?.unapplied ?? []).flatMap(({ name, needs }) => {
       const need = NEEDS.find((need) => need === needs);
-      return need && !name.startsWith("conf/") && !needsStop({ needs }) &&
-          !observed.changes.some((change) => change.name === name)
+      const isNew = !name.startsWith("conf/") && !changes.some((change) => change.name === name);
+      return need && !needsStop({ needs }) && isNew && (!hasTold || isSecret(name, survey.wanted))
         ? { name, needs: need }
         : [];
     });
-    // A master whose disk has other files than this host compares itself with those.
-    return observed.setup === undefined || observed.changes.length === 0
-      ? { ...observed, changes: [...observed.changes, ...reported] }
-      : observed;
+    return { ...observed, changes: [...changes, ...reported] };
   });
+}
+
+/** The masters of `hosts` see a secret that has changed in conf only after the deployment. */
+export function withDeployedSecrets(cluster: Observation, hosts: readonly Host[]): Observation {
+  const { wanted, daemons } = cluster;
+  const inConf = `${wanted.configuration.confDir}/`;
+  const secrets = daemons.filter(({ daemon }) => daemon.host.isLocal).flatMap(({ changes }) =>
+    changes
+  )
+    .filter(({ name }) =>
+      isSecret(name, wanted) && wanted.given.known.get(name)!.place.file!.startsWith(inConf)
+    );
+  const isAffected = ({ daemon }: ObservedDaemon) =>
+    daemon.kind === "master" && hosts.some(({ key }) => key === daemon.host.key);
+  return {
+    ...cluster,
+    daemons: daemons.map((one) =>
+      isAffected(one) ? { ...one, changes: [...one.changes, ...secrets] } : one
+    ),
+  };
+}
+
+/** Whether the value of a key is in a file of its own. */
+export function isSecret(name: string, { given }: Setup): boolean {
+  return given.known.get(name)?.place.file?.endsWith(`/${name}`) ?? false;
 }
 
 /** A stopped cluster tells where its data is only by the files of the other hosts. */

@@ -250,8 +250,10 @@ function restartSteps(daemons: readonly ConfiguredDaemon[], { cluster }: PlanFac
     : leaving === undefined && daemons.some(({ kind }) => kind === "master");
   const restartsCommands = cluster.wanted.configuration.taskmanager.command !== undefined &&
     daemons.some(({ kind }) => kind === "worker");
+  const { highAvailability: { failbackDelayMs } } = cluster.wanted.configuration;
   const effects = [
     ...moves ? [MOVE] : [],
+    ...moves && failbackDelayMs !== undefined ? ["a failback may follow later"] : [],
     ...restartsCommands ? ["the command of each worker restarts"] : [],
   ];
   const observed = cluster.daemons.filter(({ daemon }) => daemons.includes(daemon));

@@ -1,6 +1,15 @@
 /** What `masterd apply` checks before its first step, so that it does not leave a change half done. */
 import { ConfigError, type Problem } from "../../base/config_error.ts";
 import { listed } from "../../base/text/phrases.ts";
+import { abandonAfter } from "../../base/async/abortable.ts";
+import type { Configuration } from "../../config/configuration.ts";
+import { openZooKeeper } from "../../coordination/command_session.ts";
+import { findTickConflict } from "../../diagnosis/checks/ticks.ts";
+import { findClusters } from "../../diagnosis/listing/find_clusters.ts";
+import { reportServices } from "../../diagnosis/listing/service_report.ts";
+import { electionLayout } from "../../election/layout.ts";
+import { readRegistrations } from "../../election/registration.ts";
+import { askStatus } from "../../switchover/target_check.ts";
 import { KEYS } from "../../config/keys.ts";
 import { statusForRestart } from "../../diagnosis/cluster_status.ts";
 import { checkServerTicks } from "../../diagnosis/preflight/lease_check.ts";
@@ -12,6 +21,8 @@ import { otherClusters } from "../zookeeper_users.ts";
 import type { Observation } from "./observation.ts";
 import { describeDaemons, hostNames, type Work } from "./plan.ts";
 import { refusal } from "./step.ts";
+
+const SERVICES_LIMIT_MS = 60_000;
 
 /** A host that misses a change would return with the former settings. In maintenance, it cannot lead with them. */
 export function requireHosts({ unreachable, daemons }: Observation): void {
@@ -64,6 +75,7 @@ export async function requireFeasible(
     );
   }
   if (stop?.withServers) await requireOnlyUser(cluster, operation.signal);
+  else await requireFittingTicks(cluster, operation.signal);
   const stopped = [
     ...stop ? daemons.filter(({ state }) => state === "running").map(({ daemon }) => daemon) : [],
     ...strays,
@@ -88,6 +100,69 @@ export function findObstacles(
       : master;
   });
   return statusForRestart({ ...snapshot, masters }).obstacles.map(({ sentence }) => sentence);
+}
+
+/** For servers that other services share: those have their own conf, which this command cannot change. */
+async function requireFittingTicks(
+  { daemons, wanted, snapshot, listed: { servers } }: Observation,
+  signal: AbortSignal,
+): Promise<void> {
+  const { configuration, zooCfg } = wanted;
+  const key = KEYS.tickTime.name;
+  if (servers.length === 0) {
+    if (!snapshot || !daemons.some(({ changes }) => changes.some(({ name }) => name === key))) {
+      return;
+    }
+    // Without their reports, the masters count as having the new value.
+    const masters = snapshot.masters.map((master) => ({ ...master, configuration: undefined }));
+    const conflict = await findTickConflict({ ...snapshot, masters }, { ...configuration, signal });
+    if (conflict === undefined) return;
+    throw refusal(
+      `ZooKeeper has ticks of ${
+        conflict.servers[0]!.ms
+      } ms, so leases would be too long with this ${key}. ` +
+        "First shorten the ticks in the installation that runs the servers.",
+    );
+  }
+  const tickMs = zooCfg?.tickTimeMs ?? 0;
+  const lengthens = daemons.some(({ daemon, setup }) =>
+    daemon.kind === "server" && (setup?.zooCfg?.tickTimeMs ?? tickMs) < tickMs
+  );
+  const others = lengthens ? await findShorterTicks(tickMs, { configuration, signal }) : [];
+  if (others.length === 0) return;
+  throw refusal(
+    `the masters of ${
+      listed(others)
+    } are not known to allow for ticks of ${tickMs} ms. First apply ` +
+      `${key}: ${tickMs} ms in each of those services. If they have it, and cannot be asked from here, ` +
+      "run masterd stop-cluster there for the time of this change.",
+  );
+}
+
+/** The other services with a running master that assumes shorter ticks, or does not tell. */
+async function findShorterTicks(
+  tickMs: number,
+  { configuration, signal }: { configuration: Configuration; signal: AbortSignal },
+): Promise<string[]> {
+  const { zookeeper } = configuration;
+  await using zk = await openZooKeeper(zookeeper, { signal });
+  return await abandonAfter(async (signal) => {
+    const { nodes } = await findClusters(zk, { root: zookeeper.root, signal });
+    const others = nodes.filter(({ path }) => path !== zookeeper.namespace);
+    const found = new Set<string>();
+    for (
+      const { path, report } of await reportServices(zk, others, { local: configuration, signal })
+    ) {
+      if (report === undefined) continue;
+      const masters = await readRegistrations(zk, electionLayout(path).masters, { signal });
+      for (const { participant } of masters) {
+        const options = { withConfiguration: true, signal };
+        const status = await askStatus(report.configuration, participant, options);
+        if ((status?.configuration?.tickTimeMs ?? 0) < tickMs) found.add(path);
+      }
+    }
+    return [...found];
+  }, { act: "Asking the other services", timeoutMs: SERVICES_LIMIT_MS, signal });
 }
 
 async function requireOnlyUser(

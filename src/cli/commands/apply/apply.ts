@@ -1,5 +1,7 @@
 import { ConfigError, formatProblem } from "../../../base/config_error.ts";
 import { EXIT_OK } from "../../../base/exit_codes.ts";
+import { listed } from "../../../base/text/phrases.ts";
+import { withoutMaintenance } from "../../../diagnosis/rules/maintenance_rules.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { misspellingWarnings } from "../../../config/precedence.ts";
 import type { LoadedConfiguration } from "../../../config/read_configuration.ts";
@@ -7,7 +9,13 @@ import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
 import { prepareDeployment } from "../../../hosts/apply/deployment.ts";
 import { type EnsemblePlan, planEnsemble } from "../../../hosts/apply/ensemble.ts";
-import { type Observation, observeCluster } from "../../../hosts/apply/observation.ts";
+import {
+  isSecret,
+  type Observation,
+  observeCluster,
+  takeSnapshot,
+  withDeployedSecrets,
+} from "../../../hosts/apply/observation.ts";
 import { describePlan, findWork, planSteps, type Work } from "../../../hosts/apply/plan.ts";
 import {
   findObstacles,
@@ -75,18 +83,22 @@ export async function applyConfiguration(
 ): Promise<void> {
   const { lock, mayStop, operation: { output } } = options;
   const operation = { ...options.operation, output: { ...output, isBrief: true } };
-  const { loaded, cluster, ensemble, work } = await decide(context, { ...options, operation });
+  const { loaded, ensemble, ...decision } = await decide(context, { ...options, operation });
   const { configuration } = loaded;
-  const { hasNewUnit } = await checkProgram(loaded, { ...operation, cluster, work });
-  await using deployment = await prepareDeployment(receiversOf(cluster), {
+  const { hasNewUnit } = await checkProgram(loaded, { ...operation, ...decision });
+  await using deployment = await prepareDeployment(receiversOf(decision.cluster), {
     ...operation,
     isDryRun: lock === undefined,
   });
   const hasUnits = installOptions(await findUnits(operation.installation)) !== undefined;
   const undeployed = deployment.outdated;
+  const cluster = withDeployedSecrets(decision.cluster, undeployed);
+  const work = findWork(cluster, ensemble);
   const steps = planSteps({ cluster, work, ensemble, undeployed, hasUnits, hasNewUnit });
   for (const line of skippedHosts(cluster)) output.print(line);
-  if (steps.length === 0) return output.print("Nothing to do: the cluster matches conf.");
+  if (steps.length === 0) {
+    return output.print(remainingWork(cluster) ?? "Nothing to do: the cluster matches conf.");
+  }
   for (const line of describePlan(steps)) output.print(printable(line));
   const reason = steps.find(({ stopReason }) => stopReason)?.stopReason;
   if (reason !== undefined && !mayStop) {
@@ -95,7 +107,24 @@ export async function applyConfiguration(
   if (lock === undefined) return;
   const actions = actionsFor(context, { operation, configuration, cluster, deployment, lock });
   await runSteps(steps, actions, context);
-  output.print("The cluster matches conf.");
+  const snapshot = await takeSnapshot(configuration, operation.signal);
+  output.print(remainingWork({ ...cluster, snapshot }) ?? "The cluster matches conf.");
+}
+
+/** Only the operator knows whether the program needs a reload or a restart for its own files. */
+function remainingWork({ snapshot, wanted }: Observation): string | undefined {
+  const unapplied = (snapshot ? withoutMaintenance(snapshot).masters : [])
+    .flatMap(({ configuration }) => configuration?.unapplied ?? []);
+  const namesOf = (changes: typeof unapplied) =>
+    printable(listed([...new Set(changes.map(({ name }) => name))]));
+  const secrets = unapplied.filter(({ name }) => isSecret(name, wanted));
+  if (secrets.length > 0) {
+    return `The masters have now seen the change of ${namesOf(secrets)}. Repeat masterd apply.`;
+  }
+  const files = unapplied.filter(({ needs }) => needs === "program-reload");
+  if (files.length === 0) return undefined;
+  return `The daemons match conf, but the program has not read ${namesOf(files)} again. ` +
+    "Run masterd program reload or masterd program restart.";
 }
 
 /** Throws the refusals that follow from conf and the running daemons. */
