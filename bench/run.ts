@@ -1,11 +1,12 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint`, `workers` or `versions`.
+ * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint`, `workers`, `apply` or `versions`.
  * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
 import { connect } from "#zookeeper";
 import { ZooKeeperServer } from "../tests/support/zookeeper_server.ts";
+import { printApply } from "./apply.ts";
 import { NativeClient } from "./clients/native_client.ts";
 import { openMasterdClient } from "./clients/masterd_client.ts";
 import { openNodeZooKeeperClient } from "./clients/node_zookeeper_client.ts";
@@ -87,6 +88,9 @@ async function main(): Promise<void> {
   if (Deno.args[0] === "footprint") return await printFootprint(Deno.args.slice(1));
   if (Deno.args[0] === "workers") {
     return await printWorkers(Deno.env.get("MASTERD_BIN") ?? BINARY, Deno.args.slice(1));
+  }
+  if (Deno.args[0] === "apply") {
+    return await printApply(Deno.env.get("MASTERD_BIN") ?? BINARY, Deno.args.slice(1));
   }
   if (Deno.args.includes("state")) return await printOnlyState();
   if (Deno.args.includes("storage")) return await printStorage(Deno.args.slice(1));

@@ -70,7 +70,7 @@ export async function reloadCluster(
     reports.set(host, report);
     if (report.checksum === checksum) return;
     output.printError(
-      "[WARN] Its configuration files differ from those of this host; masterd deploy-cluster copies them.",
+      "[WARN] Its configuration files differ from those of this host; masterd apply copies them.",
     );
   };
   await using cluster = await monitorCluster(configuration, operation);

@@ -5,7 +5,7 @@ import { quoted } from "../base/text/shell_word.ts";
 import { type Need, NEED_TEXTS, NEEDS, needsStop, type Setup } from "../config/change_needs.ts";
 import { KEYS } from "../config/keys.ts";
 import { localHostTest } from "../config/local_host.ts";
-import { rollingRestartOf } from "../diagnosis/rules/remedies.ts";
+import { applyOf } from "../diagnosis/rules/remedies.ts";
 import { type Change, isOfZooCfg, ZOO_CFG } from "./comparison.ts";
 
 const ARCHIVE = "state.backup";
@@ -33,12 +33,14 @@ export function describeChanges(changes: readonly Change[]): string {
   return printable(`The change of ${listed([...names])} needs ${NEED_TEXTS[need]}`);
 }
 
-/** That sentence with its remedy: a command, or numbered steps. Only those include the deployment. */
+/** That sentence with its remedy: `masterd apply`, or numbered steps for what that command refuses. */
 export function adviceFor(changes: readonly Change[], wanted: Setup): string {
   if (!changes.some(needsStop)) {
-    return `${describeChanges(changes)}: ${
-      [...startsFor(changes, wanted), commandFor(changes, wanted)].join(" && ")
-    }`;
+    return `${describeChanges(changes)}: ${commandFor(changes, wanted)}`;
+  }
+  if (!changes.some(needsSteps)) {
+    return `${describeChanges(changes)}. Undo it, or run masterd apply --stop. ` +
+      "Like stop-cluster and start-cluster, that interrupts the service.";
   }
   const steps = stepsFor(changes, wanted);
   return [
@@ -47,24 +49,17 @@ export function adviceFor(changes: readonly Change[], wanted: Setup): string {
   ].join("\n");
 }
 
-/** A reload fails and a rolling restart is refused while a listed daemon is missing. */
-function startsFor(changes: readonly Change[], { configuration }: Setup): string[] {
-  const added = changes.filter(({ addsDaemon }) => addsDaemon);
-  return [
-    ...added.some(isOfZooCfg) && !configuration.isManaged ? ["masterd start-zookeeper-quorum"] : [],
-    ...added.length > 0 ? ["masterd start-cluster --wait"] : [],
-  ];
+/** `masterd apply` changes the members of the ensemble only while it runs. */
+function needsSteps({ name, needs }: Change): boolean {
+  return needs === "move" || needs === "stop" && name.startsWith(`${ZOO_CFG} (server.`);
 }
 
 function commandFor(changes: readonly Change[], { configuration, masters, zooCfg }: Setup): string {
-  const need = greatestNeed(changes);
-  if (need === "reload") return "masterd reload";
-  if (configuration.highAvailability.mode.kind === "none") {
-    return "masterd stop-cluster && masterd start-cluster";
-  }
-  const { command, risk } = rollingRestartOf({
-    masters: masters?.length ?? 0,
-    servers: need === "servers" ? zooCfg?.servers.length : undefined,
+  const restartsMasters = changes.some((one) => one.needs !== "reload" && !isOfZooCfg(one));
+  const count = configuration.highAvailability.mode.kind === "none" ? 1 : masters?.length;
+  const { command, risk } = applyOf({
+    masters: restartsMasters ? count : undefined,
+    servers: greatestNeed(changes) === "servers" ? zooCfg?.servers.length : undefined,
   });
   return `masterd ${command}${risk}`;
 }

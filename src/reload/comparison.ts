@@ -25,8 +25,6 @@ export interface Change {
   readonly needs: Need;
   /** The value in use, if it tells where the data is. */
   readonly former?: string;
-  /** It lists a daemon that must be started first. */
-  readonly addsDaemon?: true;
 }
 
 export interface CompareOptions {
@@ -72,12 +70,7 @@ export async function compareSetups(
   };
   return [
     ...keys.map(ofKey),
-    ...lists.map((name) => ({
-      name: `conf/${name}`,
-      needs: needOf(LIST_NEEDS[name], facts),
-      ...name !== "witnesses" && addsLine(before[name]!, after[name]!) &&
-        { addsDaemon: true as const },
-    })),
+    ...lists.map((name) => ({ name: `conf/${name}`, needs: needOf(LIST_NEEDS[name], facts) })),
   ];
 }
 
@@ -96,22 +89,8 @@ export async function compareZooCfgs(before: Setup, after: Setup): Promise<Chang
     const entry: Entry = Object.hasOwn(ZOO_CFG_NEEDS, pattern)
       ? ZOO_CFG_NEEDS[pattern]!
       : OTHER_ZOO_CFG_NEED;
-    return {
-      name: `${ZOO_CFG} (${key})`,
-      needs: needOf(entry, facts),
-      ...pattern === "server.N" && addsLine(before.zooCfg!.servers, after.zooCfg!.servers) &&
-        { addsDaemon: true },
-    };
+    return { name: `${ZOO_CFG} (${key})`, needs: needOf(entry, facts) };
   });
-}
-
-function addsLine(
-  before: readonly { host: string }[],
-  after: readonly { host: string }[],
-): boolean {
-  const count = (lines: typeof before, name: string) =>
-    lines.filter(({ host }) => normalHost(host) === normalHost(name)).length;
-  return after.some(({ host }) => count(after, host) > count(before, host));
 }
 
 function changedLists(before: Setup, after: Setup): (keyof typeof LIST_NEEDS)[] {

@@ -48,12 +48,12 @@ Deno.test({
       await run(`echo 'masterd.notify-timeout: 7 s' >>${MAIN}`);
       assert.match(
         await run("./masterd deploy-cluster"),
-        /timeout needs a reload: masterd reload$/m,
+        /timeout needs a reload: masterd apply$/m,
       );
       await run(`./masterd reload && echo 'masterd.token-file: conf/tokens' >>${MAIN}`);
       assert.match(
         await run("./masterd deploy-cluster"),
-        /^The change of masterd.token-file needs a rolling restart: masterd rolling-restart$/m,
+        /^The change of masterd.token-file needs a rolling restart: masterd apply$/m,
       );
     });
 
@@ -91,13 +91,13 @@ Deno.test({
       for (const on of [second, third]) await run(https, { on });
       assert.match(
         await run("./masterd reload"),
-        /needs a stop of the cluster: masterd.http.secure[^]*1\. masterd stop-cluster/,
+        /needs a stop of the cluster: masterd.http.secure[^]*masterd apply --stop/,
       );
       assert.match(
         await refused("rolling-restart --force"),
-        /No daemon was restarted[^]*1\. masterd stop-cluster/,
+        /No daemon was restarted[^]*masterd apply --stop/,
       );
-      await follow(advice);
+      await run(`./${/masterd apply --stop/.exec(advice)![0]}`);
     });
 
     await step("a new cluster ID keeps the state, and a removed host is stopped", async () => {
@@ -133,8 +133,9 @@ Deno.test({
         await run("./masterd deploy-cluster"),
         /daemons on host2 have missed the change of masterd.http.secure/,
       );
-      await run("bin/taskmanager.sh stop-all; bin/jobmanager.sh stop-all", { on: second });
-      await run("./masterd start-cluster --wait=120");
+      const { epoch } = await cluster.leads();
+      assert.match(await run("./masterd apply"), /Stop master host2:8081, because/);
+      assert.equal((await cluster.leads()).epoch, epoch);
     });
 
     await fullStep("renamed masters stop in the right order, and the storage moves", async () => {

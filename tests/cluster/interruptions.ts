@@ -55,8 +55,9 @@ export class StateWriter implements AsyncDisposable {
     this.#file = join(site.network.shared, `written-${id}`);
     const loop = `until [[ -e ${this.#file}.end ]]; do
       name=w-${id}-$HOSTNAME-$((++count))
+      rpc=$(curl -fs -m 5 "http://$HOSTNAME:${port}/api/v1/status" | grep -oP '"rpcPort": ?\\K\\d+' | head -n 1)
       curl -fs -m 5 -o /dev/null -X PUT -d "$name" -H "Authorization: Bearer $(cat run/*-${port}.token)" \
-        "http://$HOSTNAME:${port}/api/v1/state/$name" && echo "$name" >>${this.#file}
+        "http://$HOSTNAME:$rpc/rpc/v1/leaderships/current/state/$name" && echo "$name" >>${this.#file}
       sleep 0.3
     done 2>/dev/null`;
     this.#loops = Promise.allSettled(hosts.map((host) => site.run(host, loop, { limitS: 3600 })));

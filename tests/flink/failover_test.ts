@@ -8,6 +8,7 @@ Deno.test("commands say why they cannot act on a Flink", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using flink = await fakeFlink(server.address);
   assert.match(await flink.masterd("pause", 1), /Flink elects its leader itself/);
+  assert.match(await flink.masterd("apply", 1), /apply does not work with Flink/);
   assert.match(await flink.masterd("status --flink conf", 64), /not a Flink distribution/);
   assert.match(
     await flink.masterd("start-cluster -D high-availability.type=none", 78),

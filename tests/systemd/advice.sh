@@ -33,8 +33,7 @@ follow() { # WORDS [VALUE]
 drift() {
   at 2 "echo 'masterd.jobmanager.ready-timeout: 77 s' >>conf/flink-conf.yaml"
   finds configuration-differs
-  follow "masterd deploy-cluster"
-  follow "masterd reload"
+  follow "masterd apply"
 }
 
 crashing_server() {

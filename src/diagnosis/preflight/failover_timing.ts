@@ -123,7 +123,7 @@ export function checkFailoverTiming({ loaded, masters, zooCfg }: Installation): 
   return [{ file: zooCfg.file, key: "syncLimit", message }];
 }
 
-/** Ticks only get shorter, and first on the servers: masters must never count on shorter ones than the servers have. */
+/** Ticks only get shorter. `masterd apply` then restarts the servers first. */
 function advice(terms: LeaseTerms, needs: PlannedNeeds, { tickTimeMs, settings }: ZooCfg): string {
   const timing = deriveTiming(terms.sessionTimeoutMs, needs, {
     maxTickMs: Math.min(tickTimeMs, terms.tickTimeMs),
@@ -137,12 +137,9 @@ function advice(terms: LeaseTerms, needs: PlannedNeeds, { tickTimeMs, settings }
   const keys = timing.tickTimeMs === terms.tickTimeMs
     ? session
     : `${KEYS.tickTime.name}: ${timing.tickTimeMs} ms and ${session}`;
-  const ofMasters = `write ${keys} on all hosts and run masterd rolling-restart`;
-  if (lines.every((line) => line.split("=")[1] === settings.get(line.split("=")[0]!))) {
-    return ofMasters;
-  }
-  return `first write ${lines.join(", ")} into zoo.cfg on all hosts and run ` +
-    `masterd rolling-restart --zookeeper; only then ${ofMasters}`;
+  const isSame = lines.every((line) => line.split("=")[1] === settings.get(line.split("=")[0]!));
+  const ofServers = isSame ? "" : `${lines.join(", ")} into zoo.cfg, and `;
+  return `write ${ofServers}${keys} into flink-conf.yaml; then run masterd apply`;
 }
 
 function ticksFor(sessionTimeoutMs: number): number[] {

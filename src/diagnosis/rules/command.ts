@@ -43,8 +43,7 @@ export function hasLostCommand({ role, fitness }: MasterStatus): boolean {
 }
 
 export const SPELLING_ADVICE =
-  "Correct or remove the unknown key that `masterd check-config` names, and deploy the change. " +
-  "Then run `masterd reload` and `masterd rolling-restart`";
+  "Correct or remove the unknown key that `masterd check-config` names, and run `masterd apply`";
 
 /** Why the state that a master keeps is degraded; undefined if it is not. */
 export function stateProblem({ state }: Pick<MasterStatus, "state">): string | undefined {
@@ -78,7 +77,7 @@ export function commandFailure(
 }
 
 export const RAISE_READY_TIMEOUT = "If the program needs longer to start, raise " +
-  "masterd.jobmanager.ready-timeout on all hosts, and run `masterd reload`, " +
+  "masterd.jobmanager.ready-timeout, and run `masterd apply`, " +
   "which also extends a start in progress";
 
 /** What to do about a command that fails. Never to start it: a master may do so at any moment, on the same data. */

@@ -7,7 +7,7 @@ import {
   type MasterSnapshot,
   type TickTime,
 } from "../snapshot.ts";
-import { restartCommands } from "./remedies.ts";
+import { applyCommands, restartCommands } from "./remedies.ts";
 import { type Rule, rule, some } from "./finding.ts";
 import { withoutMaintenance } from "./maintenance_rules.ts";
 import { needsStop } from "../../config/change_needs.ts";
@@ -19,8 +19,9 @@ const REMEDIES: Readonly<Partial<Record<UnappliedChange["needs"], string>>> = {
     "or the next start loses the setting",
   "move":
     "Restart nothing: the change needs a move of the data. Undo it, or follow the steps that " +
-    "`masterd reload` prints",
-  "reload": "Run `masterd reload`",
+    "`masterd apply` prints",
+  "stop": "Undo the change, or run `masterd apply --stop`, which interrupts the service",
+  "reload": "Run `masterd apply`",
   "program-reload": "Run `masterd program reload` or `masterd program restart`; " +
     "if the program rereads or writes the file itself, list it in masterd.drift.ignore",
 };
@@ -35,8 +36,8 @@ export const DRIFT_RULES: readonly Rule[] = [
     when: (snapshot) => some(differences(snapshot)),
     sentence: (found) => `The masters are configured differently: ${describe(found)}`,
     advice: () =>
-      "Run `masterd deploy-cluster` on the host with the right configuration, or copy its files " +
-      "and -D options; then run `masterd reload`. If the difference is intended, list the key or " +
+      "Run `masterd apply` on the host with the right configuration. If the -D options differ, " +
+      "restart those masters with the same ones. If the difference is intended, list the key or " +
       "file in masterd.drift.ignore",
   }),
   rule({
@@ -66,9 +67,9 @@ export const DRIFT_RULES: readonly Rule[] = [
       if (needed.has("correction")) return REMEDIES.correction;
       if (needed.has("spelling")) return REMEDIES.spelling;
       if (needed.has("move")) return REMEDIES.move;
-      if (needed.has("stop")) return stopRemedy(changes);
-      if (needed.has("servers")) return `Run ${restartCommands(snapshot, { withServers: true })}`;
-      if (needed.has("restart")) return `Run ${restartCommands(snapshot)}`;
+      if (needed.has("stop")) return REMEDIES.stop;
+      if (needed.has("servers")) return `Run ${applyCommands(snapshot, { withServers: true })}`;
+      if (needed.has("restart")) return `Run ${applyCommands(snapshot)}`;
       const isRefused = needed.has("program-reload") &&
         answering(snapshot).some(({ status }) => status.validationProblem);
       const remedies = [...needed].map((needs) => REMEDIES[needs]);
@@ -92,22 +93,13 @@ export const TICKS_TOO_LONG: Rule = rule({
     }, ` +
     `but masters assume ${describeTicks(masters)}`,
   advice: ({ servers }, snapshot) =>
-    `Set masterd.zookeeper.tick-time to ${
-      Math.max(...servers.map(({ ms }) => ms))
-    } ms, deploy it ` +
-    `to all hosts, and run ${
-      restartCommands(snapshot)
+    `Set masterd.zookeeper.tick-time to ${Math.max(...servers.map(({ ms }) => ms))} ms${
+      "jobManagers" in snapshot
+        ? `, deploy it to all hosts, and run ${restartCommands(snapshot)}`
+        : `, and run ${applyCommands(snapshot)}`
     }. Or restart these servers with a shorter tickTime. ` +
     "If they only have a raised minSessionTimeout, add conf to their 4lw.commands.whitelist",
 });
-
-function stopRemedy(changes: readonly UnappliedChange[]): string {
-  const [stop, start] = changes.some(({ name }) => name.startsWith("conf/zoo.cfg"))
-    ? [" and `masterd stop-zookeeper-quorum`", "`masterd start-zookeeper-quorum` and "]
-    : ["", ""];
-  return `A rolling restart cannot apply this. Undo it, or run \`masterd stop-cluster\`${stop}, ` +
-    `give all hosts the change, and run ${start}\`masterd start-cluster\``;
-}
 
 function describeTicks(all: readonly TickTime[]): string {
   return [...Map.groupBy(all, ({ ms }) => ms)]

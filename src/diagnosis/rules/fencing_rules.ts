@@ -169,7 +169,7 @@ export const FENCING_WARNING_RULES: readonly Rule[] = [
       withoutKey(snapshot).length > 0
         ? `Give all hosts the same version and configuration, and run ${restartCommands(snapshot)}`
         : whyUnknown(snapshot)
-        ? "Give all masters the same conf/masters and conf/fence with `masterd deploy-cluster`"
+        ? "Give all masters the same conf/masters and conf/fence with `masterd apply`"
         : "The leader writes its claim as soon as it reaches ZooKeeper; if it does not, read its log",
   }),
 ];

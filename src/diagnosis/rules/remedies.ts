@@ -13,26 +13,29 @@ export function movingCommand(command: string, { election }: ClusterSnapshot): s
 }
 
 /** The commands that restart all daemons, to follow the word "run". Rules get no masters that are in maintenance. */
-export function restartCommands(snapshot: ClusterSnapshot, { withServers = false } = {}): string {
+export function restartCommands(snapshot: ClusterSnapshot): string {
   if (snapshot.mode === "none") return "`masterd stop-cluster` and `masterd start-cluster`";
-  const { command, risk } = rollingRestartOf({
-    masters: snapshot.masters.length,
-    servers: withServers ? snapshot.servers?.length ?? Infinity : undefined,
+  if (snapshot.masters.length > 1) return movingCommand("rolling-restart", snapshot);
+  return movingCommand("rolling-restart --force", snapshot) +
+    ", which interrupts the service because there is no standby, and risks the loss of unsaved files";
+}
+
+/** The commands that apply a change for which the masters restart, to follow the word "run". */
+export function applyCommands(snapshot: ClusterSnapshot, { withServers = false } = {}): string {
+  const { command, risk } = applyOf({
+    masters: snapshot.mode === "none" ? 1 : snapshot.masters.length,
+    servers: withServers ? snapshot.servers?.length : undefined,
   });
   return movingCommand(command, snapshot) + risk;
 }
 
-/** The rolling restart of so many daemons, and a clause about its risk. Without `servers`, it spares ZooKeeper. */
-export function rollingRestartOf(
-  { masters, servers }: { masters: number; servers?: number },
+/** The command that restarts daemons of which there are so many, and a clause about its risk. */
+export function applyOf(
+  { masters = Infinity, servers = Infinity }: { masters?: number; servers?: number },
 ): { command: string; risk: string } {
-  const command = `rolling-restart${servers === undefined ? "" : " --zookeeper"}`;
-  const risk = masters < 2
-    ? ", which interrupts the service because there is no standby, and risks the loss of unsaved files"
-    : (servers ?? Infinity) < 2
-    ? ", which can interrupt the service because ZooKeeper has only one server"
-    : "";
-  return { command: risk ? `${command} --force` : command, risk };
+  if (masters > 1 && servers > 2) return { command: "apply", risk: "" };
+  const cause = masters < 2 ? "there is no standby" : "ZooKeeper has no server to spare";
+  return { command: "apply --stop", risk: `, which interrupts the service because ${cause}` };
 }
 
 /** The commands that restart server N on its host. Flink's script of the same name does not know masterd's servers. */

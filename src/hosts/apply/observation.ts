@@ -231,6 +231,11 @@ function withReports(
         ? { name, needs: need }
         : [];
     });
+    // Only a reload ends that defect if the unknown key was deleted.
+    const { fitness } = place?.answer.kind === "master" ? place.answer.status : {};
+    if (fitness?.code === "spelling" && survey.wanted.given.misspelled.size === 0) {
+      reported.push({ name: "a misspelled key", needs: "reload" });
+    }
     return { ...observed, changes: [...changes, ...reported] };
   });
 }
@@ -322,6 +327,7 @@ function findSurplus(
       isReached: answer !== undefined,
       daemons,
       keepsOthers: masters.length + workers.length > 0,
+      mayLead: ports.length > 0 && (answer?.running.has("master") ?? true),
       leader: leads ? { kind: "master", host, port: place.port } as const : undefined,
     };
   });

@@ -92,26 +92,21 @@ export function findWork(cluster: Observation, ensemble?: EnsemblePlan): Work {
 
 /** Empty if the cluster matches conf. */
 export function planSteps(facts: PlanFacts): Step[] {
-  const { cluster: { surplus }, work: { stop, starts, restarts, order }, ensemble } = facts;
+  const { work: { stop, starts, restarts, order }, ensemble } = facts;
   const ofServers = restartSteps(restarts.filter(isServer), facts);
   const ofService = restartSteps(restarts.filter((daemon) => !isServer(daemon)), facts);
   const serversFirst = stop !== undefined || order.first !== "masters";
-  // A leader that leaves hands over last, to a master that needs no restart.
-  const hasRestarts = restarts.some(({ kind }) => kind === "master");
-  const { early = [], late = [] } = Object.groupBy(
-    surplus,
-    ({ leader }) => leader && hasRestarts ? "late" : "early",
-  );
+  const { first = [], early = [], late = [] } = timeRemovals(facts);
   const startsAfterServers = stop !== undefined || order.first === "servers" && order.isForTicks;
   const steps = [
     ...ensemble?.beforeDeployment ?? [],
     ...stopSteps(facts),
+    ...first.map(removalStep),
     ...deploySteps(facts),
     ...ensemble?.afterDeployment ?? [],
     ...startSteps(starts.filter(isServer)),
     ...startsAfterServers ? ofServers : [],
     ...startSteps(starts.filter((daemon) => !isServer(daemon))),
-    // Before the reload, after which no master knows these hosts.
     ...early.map(removalStep),
     ...reloadSteps(facts),
     ...serversFirst && !startsAfterServers ? ofServers : [],
@@ -146,6 +141,20 @@ export function describeDaemons(daemons: readonly ConfiguredDaemon[]): string {
 export function hostNames(hosts: readonly Host[]): string {
   const names = [...new Set(hosts.map(({ name }) => name))];
   return names.length > MAX_NAMES ? counted(names.length, "host") : listed(names);
+}
+
+/** A host must be cleared while a repetition would still find it: in the deployed lists, or in the election. */
+function timeRemovals(
+  { cluster, work: { stop, restarts }, ensemble }: PlanFacts,
+): Partial<Record<"first" | "early" | "late", Surplus[]>> {
+  const surplus = stop === undefined ? cluster.surplus : cluster.surplus
+    .filter(({ keepsOthers }) => !keepsOthers)
+    .map((one) => ({ ...one, mayLead: one.mayLead && !one.isReached, leader: undefined }));
+  return Object.groupBy(surplus, ({ mayLead, keepsOthers, leader }) => {
+    if (!mayLead && !keepsOthers && ensemble === undefined) return "first";
+    // A leader hands over last, to a master that needs no restart.
+    return leader && restarts.some(({ kind }) => kind === "master") ? "late" : "early";
+  });
 }
 
 function findStop(

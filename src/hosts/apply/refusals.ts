@@ -77,7 +77,8 @@ export async function requireFeasible(
   if (stop?.withServers) await requireOnlyUser(cluster, operation.signal);
   else await requireFittingTicks(cluster, operation.signal);
   const stopped = [
-    ...stop ? daemons.filter(({ state }) => state === "running").map(({ daemon }) => daemon) : [],
+    ...daemons.filter(({ state }) => stop && state === "running").map(({ daemon }) => daemon)
+      .filter(({ kind }) => kind !== "server" || stop?.withServers),
     ...strays,
     ...surplus.flatMap(({ isReached, daemons }) => isReached ? daemons : []),
   ];

@@ -48,6 +48,8 @@ export interface Surplus {
   readonly daemons: readonly ConfiguredDaemon[];
   /** Whether the host keeps a master or a worker. */
   readonly keepsOthers: boolean;
+  /** Whether a master among them is running, or may be. */
+  readonly mayLead: boolean;
   /** The master among them that leads. */
   readonly leader?: MasterDaemon;
 }

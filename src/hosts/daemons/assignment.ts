@@ -97,7 +97,7 @@ export async function findMisplacement(
       : `The ${daemon.kind} of ${daemon.host ?? facts.unit?.recorded.name}`;
     const message =
       `${title} was not started, because ${doubt.reason}. To give this host its own ` +
-      "daemons, list it in conf, and run masterd deploy-cluster and masterd start-cluster; " +
+      "daemons, list it in conf, and run masterd apply; " +
       "without SSH, run masterd install-units --local --start here";
     return { message, mayPass: place === "unknown" || !doubt.isLasting };
   }

@@ -83,8 +83,8 @@ export async function requireFencingMasters(
     `${OLDEST_PEER} on all running masters, which ${listed(names)} did not confirm.`;
   if (isForced) return output.printError(`[WARN] ${printableLine(fact)}`);
   throw new OperationError(printableLine(
-    `${fact} No configuration was changed. Stop those masters; or first upgrade them and deploy the agent without ` +
-      "that key, and run masterd rolling-restart. With masterd deploy-cluster --force, two copies can run.",
+    `${fact} No configuration was changed. Stop those masters; or first upgrade them, and run masterd apply with the agent ` +
+      "but without that key. With masterd deploy-cluster --force, two copies can run.",
   ));
 }
 
@@ -149,8 +149,8 @@ export function findNeed(
   return {
     fact: `That deletes ${listed([...files].sort())}, which the running masters need for fencing.`,
     advice: gone === undefined
-      ? `To turn fencing off, keep these files, remove ${KEYS.fenceAgent.name}, and run masterd deploy-cluster ` +
-        "and masterd rolling-restart first. To remove one master, run masterd remove-host first."
+      ? `To turn fencing off, keep these files, remove ${KEYS.fenceAgent.name}, and run masterd apply ` +
+        "first. To remove one master, run masterd remove-host first."
       : `${gone} may still hold the service: make sure that it is off, and run masterd fence confirm ${
         quoted(gone)
       } --force first.`,

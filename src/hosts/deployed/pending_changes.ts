@@ -1,7 +1,6 @@
 /** Compares conf with what is deployed, and refuses operations that would run both versions at once if they must not. */
 import { listed } from "../../base/text/phrases.ts";
 import { needsStop, type Setup } from "../../config/change_needs.ts";
-import { scriptPath } from "../../os/own_program.ts";
 import { adviceFor, describeChanges } from "../../reload/advice.ts";
 import { type Change, compareSetups, compareZooCfgs, isOfZooCfg } from "../../reload/comparison.ts";
 import { monitorCluster } from "../cluster_monitor.ts";
@@ -74,7 +73,7 @@ export async function rejectStopsOfRollback(survey: Survey, options: SurveyOptio
     if (!changes.some(needsStop)) continue;
     throw new OperationError(
       `Nothing was changed, because daemons are running. ${describeChanges(changes)}. ` +
-        "Make that change in the files of this host instead: masterd deploy-cluster then prints the steps.",
+        "Make that change in the files of this host instead: masterd apply then says what it needs.",
     );
   }
 }
@@ -95,7 +94,7 @@ export async function checkChanges(
   const isMet = (change: Change) => servers !== undefined || !isOfZooCfg(change);
   if (pending.changes.filter(isMet).some(needsStop)) rejectStops(pending, { outcome });
   if (pending.missed.some(isMet)) {
-    throw new OperationError(`${outcome}. ${catchUpAdvice(pending.missed, ["deploy-cluster"])}`);
+    throw new OperationError(`${outcome}. ${catchUpAdvice(pending.missed)}`);
   }
   return { ...plan, hasWorkersFirst: needsWorkersFirst(pending) };
 }
@@ -118,24 +117,12 @@ export function nextSteps({ changes, missed, wanted }: Pending): string[] {
   ];
 }
 
-function catchUpAdvice(missed: readonly PendingChange[], first: readonly string[] = []): string {
-  const scripts = [
-    "taskmanager.sh",
-    "jobmanager.sh",
-    ...missed.some(isOfZooCfg) ? ["zookeeper.sh"] : [],
-  ];
-  const starts = [
-    ...first,
-    ...missed.some(isOfZooCfg) ? ["start-zookeeper-quorum"] : [],
-    "start-cluster",
-  ];
+function catchUpAdvice(missed: readonly PendingChange[]): string {
   return `The daemons on ${
     namesOf(missed.flatMap(({ hosts }) => hosts))
   } have missed the change of ${
     listed([...new Set(missed.map(({ name }) => name))])
-  }. Stop them there with ${
-    scripts.map((name) => `${scriptPath(name)} stop-all`).join("; ")
-  }, and run ${listed(starts.map((command) => `masterd ${command}`))}.`;
+  }. masterd apply restarts only those.`;
 }
 
 async function changesOfService(

@@ -31,7 +31,7 @@ Deno.test("a stale configuration is reported until it is replaced, applied or de
   await a.becomes("leader");
   b.start();
   await b.becomes("standby");
-  await shows(/differently: masterd.jobmanager.command and conf\/app.sh on .*deploy-cluster/);
+  await shows(/differently: masterd.jobmanager.command and conf\/app.sh on .*masterd apply/);
   assert.equal((await a.home.run("status", "--wait=60")).code, 0);
   await shows(
     /masterd_finding\{name="configuration-differs"/,
@@ -50,6 +50,6 @@ Deno.test("a stale configuration is reported until it is replaced, applied or de
   await b.home.start("taskmanager").waitForLine("registered with leader");
   await b.configure(`${COMMAND} new\nmasterd.taskmanager.command: sleep 1000`);
   await shows(
-    new RegExp(`in use: .*command on localhost:${b.port}; .* on the worker .*rolling-restart`),
+    new RegExp(`in use: .*command on localhost:${b.port}; .* on the worker .*masterd apply`),
   );
 });

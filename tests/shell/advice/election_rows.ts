@@ -93,7 +93,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
       await service.sh("masterd reload");
       await electSlowly(service);
     },
-    follow: ["masterd reload", (service) => service.sh("rm slow")],
+    follow: ["masterd apply", (service) => service.sh("rm slow")],
     afterwards: (service) => service.revert("masterd reload"),
   },
   {
@@ -185,7 +185,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
       await service.set("masterd.zookeeper.tick-time", "250 ms");
       await service.sh("masterd rolling-restart");
     },
-    follow: [(service) => service.revert(), "masterd rolling-restart"],
+    follow: [(service) => service.revert(), "masterd apply"],
   },
   {
     finding: "fencing-incomplete",

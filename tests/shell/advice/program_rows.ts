@@ -24,7 +24,7 @@ function slowStart(finding: string, timeout: string): Row<Service> {
     },
     follow: [
       (service) => service.revert(),
-      "masterd reload",
+      "masterd apply",
       (service) => service.sh("rm slow"),
     ],
     afterwards: (service) => service.sh("masterd program start"),
@@ -66,7 +66,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
     finding: "configuration-not-applied",
     when: "a key that can be reloaded",
     cause: (service) => service.set(READY_TIMEOUT, "77 s"),
-    follow: ["masterd reload"],
+    follow: ["masterd apply"],
     afterwards: (service) => service.revert("masterd reload"),
   },
   {
@@ -83,7 +83,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
       await service.sh("masterd pause");
       await service.set("masterd.jobmanager.command", `${service.home}/program`);
     },
-    follow: ["masterd resume", "masterd rolling-restart"],
+    follow: ["masterd resume", "masterd apply"],
   },
   {
     finding: "configuration-not-applied",
@@ -94,7 +94,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
       await service.stop(standby);
       await service.revert(`sed -i /:${standby}/d conf/masters`);
     },
-    follow: ["masterd rolling-restart"],
+    follow: ["masterd apply --stop"],
     afterwards: (service) => service.revert("masterd start-cluster; masterd reload"),
   },
   {

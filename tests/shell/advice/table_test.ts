@@ -24,7 +24,7 @@ function assertComplete(
 
 Deno.test("commands are also found in the functions and constants that advice uses", () => {
   const of = (name: string) => possibleCommands(RULES.find((rule) => rule.name === name)!).join();
-  assert.match(of("command-failing"), /masterd reload/);
+  assert.match(of("command-failing"), /masterd apply/);
   assert.match(of("different-versions"), /masterd resume/);
   assert.match(of("zookeeper-disk"), /zookeeper\.sh/);
 });

@@ -161,7 +161,6 @@ Deno.test("a master is renamed if its new name leads to the same machine", async
   assert.deepEqual(await compare(before, after, ["localhost"]), [{
     name: "conf/masters",
     needs: "stop",
-    addsDaemon: true,
   }]);
 });
 
@@ -186,15 +185,16 @@ Deno.test("adviceFor() names the one command that applies all changes", async ()
   const command = { ...timeout, "masterd.jobmanager.command": "new" };
   assert.match(
     await advice({ masters: `${A}\n${B}\n${C}` }),
-    /: masterd start-cluster --wait && masterd reload$/,
+    /needs a reload: masterd apply$/,
   );
-  assert.match(await advice(timeout), /: masterd reload$/);
-  assert.match(await advice(command), /command needs a rolling restart: masterd rolling-restart$/);
-  assert.match(await advice(command, { masters: A! }), /: masterd rolling-restart --force, which/);
+  assert.match(await advice(timeout), /needs a reload: masterd apply$/);
+  assert.match(await advice(command), /command needs a rolling restart: masterd apply$/);
+  assert.match(await advice(command, { masters: A! }), /: masterd apply --stop, which/);
   const ticks = (lines: string) =>
     advice({ ...command, "zoo.cfg": `tickTime=500\n${lines}` }, { "zoo.cfg": lines });
-  assert.match(await ticks(ENSEMBLE), /: masterd rolling-restart --zookeeper$/);
-  assert.match(await ticks(servers(A)), /--zookeeper --force, which/);
+  assert.match(await ticks(ENSEMBLE), /servers: masterd apply$/);
+  assert.match(await ticks(servers(A)), /apply --stop, which .* ZooKeeper/);
+  assert.match(await advice(HTTPS), /run masterd apply --stop\./);
 });
 
 Deno.test("adviceFor() moves data only while its users are stopped", async () => {

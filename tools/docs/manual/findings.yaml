@@ -108,14 +108,13 @@ Program and addresses:
       `/etc/fstab`. masterd still runs it.
     remedy: >-
       Make the change that the finding names. Then run `systemctl daemon-reload`, or for a key
-      `masterd deploy-cluster` and `masterd reload`.
+      `masterd apply`.
   unit-needs-cleanup:
     meaning: >-
       The failover time counts on [units that a kill ends](units.md#the-reserve-for-the-cleanup),
       but one of them needs more. A leader therefore stops them earlier when it loses the network.
     remedy: >-
-      Write the lines that the finding names. Then run `masterd deploy-cluster` and
-      `masterd install-units`.
+      Write the lines that the finding names. Then run `masterd apply`.
   unit-unprotected:
     meaning: >-
       A unit depends on a listed one, but has no drop-in file that keeps it from starting on a
@@ -180,7 +179,7 @@ Program and addresses:
       The command has used half of `masterd.jobmanager.ready-timeout` and is still not ready. When
       the timeout ends, masterd stops the command.
     remedy: >-
-      If the command needs more time, raise the timeout on all hosts and run `masterd reload`, which
+      If the command needs more time, raise the timeout and run `masterd apply`, which
       also extends the start in progress. Otherwise check `masterd.jobmanager.ready`, and read the
       command's log.
   validation-failing:
@@ -716,8 +715,7 @@ State and saved files:
       The [saved files](files.md) have reached 75 % of a limit. Saves fail at 64 MiB, at 20,000
       files and, with the storage `zookeeper:`, at half of `masterd.storage.zookeeper.max-size`.
     remedy: >-
-      Reduce the files. If that key is the limit, you can raise it on all hosts and run `masterd
-      rolling-restart`.
+      Reduce the files. If that key is the limit, you can raise it and run `masterd apply`.
   files-differ:
     meaning: >-
       There is no leader. The hosts have different files in a path of `masterd.jobmanager.files` that
@@ -935,8 +933,7 @@ Configuration:
       The masters have [different settings or files](operations.md#drift), so a failover would
       change the service.
     remedy: >-
-      Run `masterd deploy-cluster` on the host with the right configuration, and then `masterd
-      reload`, which names any further command. If the `-D` options of the masters
+      Run `masterd apply` on the host with the right configuration. If the `-D` options of the masters
       differ, also run `masterd rolling-restart`. If the difference is intended, list the key or the
       file in `masterd.drift.ignore`.
   configuration-not-applied:
@@ -947,8 +944,7 @@ Configuration:
       key](troubleshooting.md#a-key-is-misspelled) blocks a reload and a rolling restart, and a
       [change that needs a stop](operations.md#changes-that-need-a-stop) blocks a rolling restart.
     remedy: >-
-      `masterd doctor` says what applies the change: `masterd reload`, `masterd program
-      reload`, `masterd rolling-restart` with or without `--zookeeper`, or a stop of the cluster. If the new configuration is invalid or misspells a key,
+      Run `masterd apply`, or `masterd program reload` for a file of the program. If the new configuration is invalid or misspells a key,
       first fix what `masterd check-config` reports on that host.
   doubtful-configuration:
     meaning: >-

@@ -160,7 +160,7 @@ async function remove(surplus: Surplus, call: Call): Promise<void> {
   const hasElection = configuration.highAvailability.mode.kind === "zookeeper";
   const requests = surplus.daemons.filter(({ kind }) => kind === "master" && hasElection)
     .map((master) => requestFor(nameOf(master), { configuration, context, signal }));
-  for (const request of requests) {
+  for (const request of surplus.mayLead ? requests : []) {
     await inZooKeeper(request, async (zk) => {
       await bar(zk, request);
       const claim = await claimProblem(zk, request);
@@ -172,7 +172,10 @@ async function remove(surplus: Surplus, call: Call): Promise<void> {
     return output.print(`If ${name} returns, stop its daemons with masterd remove-host ${name}.`);
   }
   await clear(surplus, call);
-  for (const { name } of requests) await readmit(name, call);
+  const { removals } = call.cluster.snapshot?.election ?? {};
+  for (const { name } of requests) {
+    if (surplus.mayLead || findMaintenance(removals, name)) await readmit(name, call);
+  }
 }
 
 async function clear({ host, daemons, keepsOthers }: Surplus, call: Call): Promise<void> {

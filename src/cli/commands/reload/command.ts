@@ -7,7 +7,8 @@ export const RELOAD: Declaration = {
   task: "operate",
   summary: "Applies a changed configuration without restarting the command",
   notes: [
-    "Each master and worker reads the files of its own host, so deploy them first. Other hosts are called over SSH.",
+    "Each master and worker reads the files of its own host, which masterd apply would deploy first.",
+    "Other hosts are called over SSH.",
     "Prints what each daemon has applied, and what the other changes need. Daemons keep their own -D and -z.",
     "To make your program read its own configuration again, use `masterd program reload`.",
     "",
@@ -21,7 +22,7 @@ export const RELOAD: Declaration = {
     "pid": text("PID", "Reloads only this daemon of this host"),
     ...REPORTING,
   },
-  examples: [["reload", "Apply a changed configuration on all hosts"]],
+  examples: [["reload", "Make the daemons of all hosts read their files again"]],
   permissions: HOST_ACCESS,
   load: async () => (await import("./reload.ts")).reload,
 };

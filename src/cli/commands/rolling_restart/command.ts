@@ -23,7 +23,10 @@ export const ROLLING_RESTART: Declaration = {
     ...NO_VALIDATE,
     ...COMMON,
   },
-  examples: [["rolling-restart", "Apply a changed configuration after a deployment"]],
+  examples: [[
+    "rolling-restart",
+    "Restart all masters and workers, for example after a new package",
+  ]],
   permissions: HOST_ACCESS,
   load: async () => (await import("./rolling_restart.ts")).rollingRestart,
 };

@@ -186,7 +186,7 @@ Deno.test("an existing cluster keeps its timing, and gets a warning with lines t
       2000,
       1,
     ]);
-    const [, lines, ...keys] = /first write (.*) into zoo.cfg.*then write (.*) and (.*) on all/
+    const [, lines, ...keys] = /write (.*) into zoo.cfg, and (.*) and (.*) into flink-conf/
       .exec(old.messages[0]!)!;
     const rest = files["zoo.cfg"]!.replace(/^(tickTime|initLimit|syncLimit)=.*\n/gm, "");
     const fixed = { ...files, "zoo.cfg": rest + lines!.replaceAll(", ", "\n") };
