@@ -35,7 +35,9 @@ async function start(network: Network, { masters, servers, server = "apache" }: 
   const add = async (args: string, { isKilled }: { isKilled: boolean }): Promise<number> => {
     const { epoch } = await cluster.leads();
     const command = `add-host ${args}`;
-    await (isKilled ? killAfterEachStep(cluster, command, { on: operator }) : run(`./masterd ${command}`));
+    await (isKilled
+      ? killAfterEachStep(cluster, command, { on: operator })
+      : run(`./masterd ${command}`));
     await run("./masterd status --wait 60");
     await cluster.leads();
     const { overlaps, leaderships } = cluster.commandLog;
@@ -60,8 +62,14 @@ Deno.test({
 
     await step("a refusal leaves conf as it was", async () => {
       const before = await run("cat conf/*");
-      assert.match(await run("./masterd add-host host3 --replace hots1", { code: 1 }), /hots1 is not a host/);
-      assert.match(await run("./masterd add-host host3 --replace host1", { code: 1 }), /no quorum without/);
+      assert.match(
+        await run("./masterd add-host host3 --replace hots1", { code: 1 }),
+        /hots1 is not a host/,
+      );
+      assert.match(
+        await run("./masterd add-host host3 --replace host1", { code: 1 }),
+        /no quorum without/,
+      );
       assert.equal(await run("cat conf/*"), before);
     });
 
@@ -71,7 +79,10 @@ Deno.test({
       await add("host3", { isKilled: shortOrFull(false, true) });
       await writer.assertNothingLost(network.host(3));
       assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
-      assert.equal((await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length, 3);
+      assert.equal(
+        (await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length,
+        3,
+      );
       assert.match(await run("./masterd add-host host3"), /Nothing to do/);
     });
     await assertEqualTrees(cluster, operator);
@@ -118,7 +129,10 @@ for (const _ of firstOrAll(0, ["all"])) {
         await until(doctor, ({ lines }) => /Removed, but still running/.test(lines.join("\n")));
         await run("./masterd switchover host3:8081", { code: 1 });
         for (const on of [fourth, fifth]) await run("bin/zookeeper.sh stop-all", { on });
-        await until(() => cluster.run(operator, "./masterd quorum-status"), ({ code }) => code !== 0);
+        await until(
+          () => cluster.run(operator, "./masterd quorum-status"),
+          ({ code }) => code !== 0,
+        );
         const wait = await cluster.run(operator, "./masterd quorum-status --wait 10");
         assert.match(wait.lines.join("\n") + wait.errors, /host2.*not serving/);
         await run("./masterd start-cluster --wait 120 || ./masterd quorum-status");
@@ -155,7 +169,9 @@ for (const _ of firstOrAll(0, ["all"])) {
 
       await step("a fourth server is added, and apply removes another one", async () => {
         await add("host4 --witness", { isKilled: false });
-        await run("sed -i /host3/d conf/zoo.cfg conf/witnesses && sed -i s/,host3:2181// conf/flink-conf.yaml");
+        await run(
+          "sed -i /host3/d conf/zoo.cfg conf/witnesses && sed -i s/,host3:2181// conf/flink-conf.yaml",
+        );
         await run("./masterd apply");
         assert.deepEqual([third, fourth].map((host) => daemonsOn(host).length), [0, 1]);
       });
@@ -169,7 +185,10 @@ for (const _ of firstOrAll(0, ["all"])) {
     async fn() {
       await using network = await Network.start({ hosts: 3 });
       const { run } = await start(network, { masters: 2, servers: 1, server: "embedded" });
-      assert.match(await run("./masterd add-host host3", { code: 1 }), /embedded server .*state export/);
+      assert.match(
+        await run("./masterd add-host host3", { code: 1 }),
+        /embedded server .*state export/,
+      );
       await run("! grep host3 conf/*");
     },
   });

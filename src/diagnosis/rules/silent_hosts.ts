@@ -11,8 +11,7 @@ import { isUnreachable } from "./unreachable_masters.ts";
 /** Starting a daemon does not help where nothing replies: a running host refuses connections to a closed port. */
 export const CHECK_HOST =
   "Check the power and the network of each host that does not answer. If it is up, check that no firewall blocks the " +
-  "ports in conf/masters and conf/zoo.cfg, and that its daemons are not frozen. " +
-  "If it is lost for good, run `masterd add-host NEW --replace HOST`";
+  "ports in conf/masters and conf/zoo.cfg, and that its daemons are not frozen";
 
 /** One finding instead of one for each daemon of the host. */
 export const HOST_DOWN: Rule = rule({
@@ -22,7 +21,8 @@ export const HOST_DOWN: Rule = rule({
   when: (snapshot) => some(silentHosts(snapshot)),
   sentence: (hosts) =>
     `${hosts.length === 1 ? `Host ${hosts[0]} is` : `Hosts ${listed(hosts)} are`} down or cut off`,
-  advice: () => CHECK_HOST,
+  advice: () =>
+    `${CHECK_HOST}. If a host is lost for good, run \`masterd add-host NEW --replace HOST\``,
 });
 
 /** For `causedBy`: the finding `host-down`, if it covers all of these nodes, given as `host:port` or `host`. */

@@ -22,7 +22,8 @@ const THREE: Files = {
   "masters": "a:8081 priority=5 # rack 1\nb:8081\n",
   "workers": "a\na\n",
   "witnesses": "c\n",
-  "zoo.cfg": "server.1=a:2888:3888;a:2181\nserver.2=b:2888:3888;b:2181\nserver.3=c:2888:3888;c:2181\n",
+  "zoo.cfg":
+    "server.1=a:2888:3888;a:2181\nserver.2=b:2888:3888;b:2181\nserver.3=c:2888:3888;c:2181\n",
 };
 
 /** Returns the files that change. */
@@ -33,14 +34,19 @@ async function edit(files: Files, place: (old: Existing) => Placement): Promise<
       await Deno.writeTextFile(`${confDir}/${name}`, text);
     }
     const old = await readExisting({ confDir, homeDir: confDir });
-    return Object.fromEntries((await filesOf(place(old), old)).map(({ name, text }) => [name, text]));
+    return Object.fromEntries(
+      (await filesOf(place(old), old)).map(({ name, text }) => [name, text]),
+    );
   } finally {
     await Deno.remove(confDir, { recursive: true });
   }
 }
 
 function add(files: Files, host: string, request: Partial<AdditionRequest> = {}): Promise<Files> {
-  return edit(files, (old) => placeAddedHost({ host: { host }, isWitness: false, ...request }, old));
+  return edit(
+    files,
+    (old) => placeAddedHost({ host: { host }, isWitness: false, ...request }, old),
+  );
 }
 
 Deno.test("the third host gets the usual lines, and makes the server an ensemble", async () => {
