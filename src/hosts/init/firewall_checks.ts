@@ -26,7 +26,7 @@ export function routesOf(all: readonly InspectedHost[]): Route[] {
         .flatMap(({ host: to, ports, usedPorts }) =>
           ports.filter(({ port, clients, isOwn }) =>
             clients.some(({ key }) => key === from.host.key) &&
-            // Only ZooKeeper's leader opens its peer port, and a listener there could keep a server from leading.
+            // Only ZooKeeper's leader opens its peer port. A listener for the test could keep another server from leading.
             (isOwn && port !== 0
               ? usedPorts.includes(port) && !from.isUnchanged
               : !usedPorts.includes(port))
