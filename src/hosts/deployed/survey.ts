@@ -268,12 +268,15 @@ async function interpret(
   const isOwn = (confDir?: string) =>
     confDir !== undefined && ownDirs.includes(unversioned(confDir));
   const processes = parseProcesses(textOf("processes"));
-  const records = all("record").flatMap(({ bytes }) =>
-    tryParse(ReloadRecord, parseJson(bytes)) ?? []
-  )
-    .filter((record) =>
-      isOwn(record.confDir) && processes.some((one) => isSameProcess(one, record))
-    );
+  // The searched directories overlap.
+  const byPid = new Map(
+    all("record").flatMap(({ bytes }) => tryParse(ReloadRecord, parseJson(bytes)) ?? [])
+      .filter((record) =>
+        isOwn(record.confDir) && processes.some((one) => isSameProcess(one, record))
+      )
+      .map((record) => [record.pid, record]),
+  );
+  const records = [...byPid.values()];
   const hasUnit = (kind: keyof typeof KINDS) =>
     new RegExp(`-${DAEMON_COMMANDS[KINDS[kind]]}([-@]\\d+)?\\.service$`, "m").test(textOf("units"));
   const running = new Set(
