@@ -192,7 +192,7 @@ for (const delayS of firstOrAll(0, [0, 0.7])) {
           const order = await change({ tickMs: 1000, sessionMs: 16_000 });
           assert.doesNotMatch(order, /ZooKeeper.*master/);
           // The former servers granted at most 10 s.
-          assert.match(await run("./masterd status"), / leader +\d+ +1[1-5]\.\d s /);
+          assert.match(await run("curl -s host1:8081/api/v1/status"), /"sessionTimeoutMs":16000\b/);
         });
 
         await step("shorter ticks reach the servers first", async () => {

@@ -33,7 +33,7 @@ export function requireHosts({ unreachable, daemons }: Observation): void {
   const names = hostNames(needed.map(({ host }) => host));
   throw refusal(
     `${names} ${needed.length > 1 ? "do" : "does"} not answer. Fix that, and repeat the command. ` +
-      `To go on without a host that is down, first run masterd maintenance on ${
+      `To continue without a host that is down, first run masterd maintenance on ${
         needed[0]!.host.name
       }.`,
     { exitCode: needed[0]!.failure?.exitCode },

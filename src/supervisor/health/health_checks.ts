@@ -38,7 +38,7 @@ export interface CheckFailure {
 }
 
 const SLOW_START = "the command is not ready after half of masterd.jobmanager.ready-timeout; " +
-  "to give it more time, raise that key and run masterd reload";
+  "to give it more time, raise that key and run masterd apply";
 const READY_PAUSES = { initialMs: 20, maxMs: 500 };
 /** A local port accepts or refuses at once. That of another host must not delay the start. */
 const LOCAL_CONNECT_MS = 50;
