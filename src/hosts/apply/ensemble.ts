@@ -18,6 +18,7 @@ import { isEmbedded, surveyMembers } from "../servers/ensemble_start.ts";
 import { rejectFailingStarts } from "../servers/host_steps.ts";
 import {
   has,
+  isSameList,
   planMemberChange,
   type RollingChange,
   type RunningServer,
@@ -55,6 +56,7 @@ export async function planEnsemble(
   const situation = { cluster, operation, running: runningServers(cluster) };
   const single = await findSingleServer(situation);
   if (single !== undefined) return await planGrowth(single, situation);
+  requireKnownLists(cluster);
   const change = planMemberChange(cluster.wanted.zooCfg.servers, situation.running);
   if (change.kind === "none") return undefined;
   const former = situation.running.find(({ view }) => view === change.former)!.zooCfg;
@@ -76,6 +78,23 @@ function runningServers({ survey }: Observation): Situation["running"] {
       const daemon = { kind: "server", host, id: seat.id } as const;
       return [{ ...seat, view: zooCfg.servers, zooCfg, daemon }];
     })
+  );
+}
+
+/** Otherwise a new server could start beside the one whose ID it takes. */
+function requireKnownLists({ survey: { hosts, deployed }, wanted }: Observation): void {
+  const silent = hosts.find(({ running, servers }) =>
+    running.has("server") && servers.length === 0
+  );
+  const servers = wanted.zooCfg!.servers;
+  const differs = deployed.some(({ zooCfg }) =>
+    zooCfg && zooCfg.servers.length > 1 && !isSameList(zooCfg.servers, servers)
+  );
+  if (silent === undefined || !differs) return;
+  throw refusal(
+    `the ZooKeeper server on ${silent.host.name} does not tell with which servers it was started. ` +
+      "If it has a user of its own, allow sudo without a password. If an earlier version of masterd has started it, " +
+      "run masterd rolling-restart --zookeeper with the former conf first.",
   );
 }
 

@@ -50,10 +50,10 @@ export function planMemberChange(
   wanted: readonly Seat[],
   running: readonly RunningServer[],
 ): MemberChange {
-  const behind = running.filter(({ view }) => keyOf(view) !== keyOf(wanted));
+  const behind = running.filter(({ view }) => !isSameList(view, wanted));
   const former = behind[0]?.view;
   if (former === undefined) return { kind: "none" };
-  if (behind.some(({ view }) => keyOf(view) !== keyOf(former))) {
+  if (behind.some(({ view }) => !isSameList(view, former))) {
     const reason = "the ZooKeeper servers have not completed an earlier change of conf/zoo.cfg. " +
       "Apply that one first";
     return { kind: "unsafe", former, reason };
@@ -76,6 +76,10 @@ export function planMemberChange(
       ? before === 4 || before === 3 && lacksLeaver && !hasBegun
       : before === 4 && lacksLeaver);
   return { kind: "rolling", former, leaving, joining, outdated, stops, costsQuorum };
+}
+
+export function isSameList(one: readonly Seat[], other: readonly Seat[]): boolean {
+  return keyOf(one) === keyOf(other);
 }
 
 export function has(seats: readonly Seat[], seat: Seat): boolean {
