@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { join } from "node:path";
 import type { Host } from "../support/hosts/host.ts";
 import { quoted } from "../support/hosts/installation.ts";
+import { success } from "../support/hosts/namespaces.ts";
 import { until } from "../support/until.ts";
 import type { Cluster } from "./cluster.ts";
 
@@ -87,11 +88,10 @@ export class StateWriter implements AsyncDisposable {
 
 /** Asks each server of the quorum by itself. End the writers first. */
 export async function assertEqualTrees(site: Site, on: Host): Promise<void> {
-  const command = [Deno.execPath(), "run", "--no-check", "--allow-all", TREES, site.home];
-  const cache = Deno.env.get("DENO_DIR");
-  const { code, lines, errors } = await site.run(
-    on,
-    `${cache ? `DENO_DIR=${quoted(cache)} ` : ""}${command.map(quoted).join(" ")}`,
-  );
+  // The cache of Deno may be a link to a place that the hosts lack.
+  const bundle = join(site.network.shared, "server_trees.js");
+  await success([Deno.execPath(), "bundle", "--quiet", "--platform=deno", "-o", bundle, TREES]);
+  const command = [Deno.execPath(), "run", "--cached-only", "--allow-all", bundle, site.home];
+  const { code, lines, errors } = await site.run(on, command.map(quoted).join(" "));
   assert.equal(code, 0, [...lines, errors].join("\n"));
 }
