@@ -55,12 +55,12 @@ watch_as_client() { # NAME
 
 # The missing file of the second service prevents the change of the first one, too.
 refusal() {
-  in_service first "$(fence_files 4)"
+  in_service first "umask 077; $(fence_files 4)"
   if in_service first ./masterd add-host host4 --replace host1 --all &>"${OUTPUT}"; then false; fi
   grep 'no master could fence host4.*/opt/second/conf/fence/host4' "${OUTPUT}" || { cat "${OUTPUT}" && false; }
   on 2 '! grep host4 /opt/*/conf/masters'
   on 4 '[ ! -e /opt/first ]'
-  in_service second "$(fence_files 4)"
+  in_service second "umask 077; $(fence_files 4)"
 }
 
 replacement() {

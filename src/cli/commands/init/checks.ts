@@ -58,7 +58,7 @@ export async function validate(
   options: Directories & {
     clientPort: number;
     mayStayOpen: boolean;
-    /** Whether the copy also has the other files of conf. */
+    /** For a running cluster: the copy also has the other files of conf, and the checks of a first setup are omitted. */
     extendsConf?: boolean;
     cleanup: AsyncDisposableStack;
     tokens?: GeneratedFile;
@@ -85,7 +85,9 @@ export async function validate(
     dynamicProperties: tokens ? [`${KEYS.tokenFile.name}=${join(confDir, tokens.name)}`] : [],
   });
   const { configuration } = loaded;
-  if (loaded.problems.length === 0) requireAfterStop(configuration.jobmanager.command);
+  if (loaded.problems.length === 0 && !options.extendsConf) {
+    requireAfterStop(configuration.jobmanager.command);
+  }
   const preflight = await runPreflight(loaded, {
     homeDir,
     zookeeperHome: environment.ZOOKEEPER_HOME,
@@ -93,7 +95,7 @@ export async function validate(
     // checkHosts() warns of it.
     acceptsTakenAddress: true,
     // The masters of program units run as root.
-    skipsCapabilities: configuration.jobmanager.command?.units !== undefined,
+    skipsCapabilities: options.extendsConf || configuration.jobmanager.command?.units !== undefined,
   });
   const withoutPlace = ({ key, message }: Problem) => ({ key, message });
   const warnings = [...loaded.warnings, ...preflight.warnings].map(withoutPlace)
