@@ -302,8 +302,12 @@ async function interpret(
     }));
     return told.length > 0 || host.isLocal || !current ? told : [{ role, setup: current }];
   });
+  // A server with a user of its own reads a copy of conf, in a directory with the name of its unit.
+  const isOwnServer = (confDir = "") =>
+    isOwn(confDir) ||
+    textOf("units").split("\n").includes(`${confDir.replace(/^\/run\//, "")}.service`);
   const started = all("server").map(({ bytes }) => bytes.toString().split("\0")).filter(([file]) =>
-    processes.some((one) => one.argv.includes(file!) && isOwn(confDirOf(one)))
+    processes.some((one) => one.argv.includes(file!) && isOwnServer(confDirOf(one)))
   );
   const servers = [...Map.groupBy(started, ([file]) => file).values()].flatMap(([fields]) => {
     const zooCfg = zooCfgOf(startedZooCfgIn(fields![2] ?? ""), source);
