@@ -3,6 +3,7 @@ import type { StateStatus } from "../state/status.ts";
 import { SCRIPT_PATHS } from "./assets.ts";
 import template from "./page/page.html" with { type: "text" };
 import { formatHostPort } from "../config/values/host_port.ts";
+import { escapeHtml } from "../base/text/html.ts";
 import { counted } from "../base/text/phrases.ts";
 import type { ServiceStatus } from "../api/cluster_document.ts";
 
@@ -99,17 +100,4 @@ function describeState({ kind, entries, broken, brokenCount, lastError }: StateS
     ...(lastError === undefined ? [] : [lastError]),
   ];
   return escapeHtml(parts.join("; "));
-}
-
-const ENTITIES: Readonly<Record<string, string>> = {
-  "&": "&amp;",
-  "<": "&lt;",
-  ">": "&gt;",
-  '"': "&quot;",
-  "'": "&#39;",
-};
-
-/** Escapes text for use between tags and in quoted attributes. */
-function escapeHtml(text: string): string {
-  return text.replace(/[&<>"']/g, (character) => ENTITIES[character]!);
 }

@@ -41,7 +41,7 @@ export interface WebCalls {
   cluster: ClusterCalls;
   metrics: () => Promise<MetricsText>;
   /** Undefined if switchovers cannot be requested over HTTP. */
-  switchovers: Pick<SwitchoverService, "switchOver"> | undefined;
+  switchovers: Pick<SwitchoverService, "switchOver" | "issueTicket"> | undefined;
   /** Undefined if the program cannot be controlled over HTTP. */
   program?: ProgramCalls;
   /** Undefined if ZooKeeper is not used. */
@@ -88,6 +88,7 @@ export function webRoutes(calls: WebCalls): Route[] {
       switchovers && {
         switchOver: (to, request, options) =>
           switchovers.switchOver(to, access.actorOf(request), options),
+        issueTicket: () => switchovers.issueTicket(),
       },
     ),
     ...programRoutes(program, (request) => access.actorOf(request)),

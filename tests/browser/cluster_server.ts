@@ -2,6 +2,7 @@ import { Journal } from "../../src/master/journal/journal.ts";
 import type { ClusterDocument, JournalEvent } from "../../src/api/cluster_document.ts";
 import { clusterRoutes } from "../../src/api/cluster_routes.ts";
 import { dashboardRoutes } from "../../src/dashboard/routes.ts";
+import { findingRoutes } from "../../src/api/finding_routes.ts";
 import { EventHub } from "../../src/api/events_hub.ts";
 import { readJson } from "../../src/net/http/server/request_body.ts";
 import { jsonResponse, RequestError } from "../../src/net/http/server/responses.ts";
@@ -23,7 +24,10 @@ export class ClusterServer implements AsyncDisposable {
   readonly asked: SwitchoverCall[] = [];
   /** The `Last-Event-ID` of each event stream. */
   readonly resumed: (string | null)[] = [];
-  switchoverAnswer: { status: number; body: unknown } = { status: 200, body: { message: "done" } };
+  switchoverAnswer: { status: number; body: unknown } = {
+    status: 200,
+    body: { outcome: "done", message: "switched over" },
+  };
   /** Whether new event streams are rejected, as at the limit of streams. */
   isFull = false;
   readonly #journal = new Journal({ now: () => this.#now });
@@ -42,6 +46,10 @@ export class ClusterServer implements AsyncDisposable {
 
   get url(): string {
     return `http://127.0.0.1:${this.#port}/`;
+  }
+
+  get streamCount(): number {
+    return this.#hub.size;
   }
 
   /** Replaces the cluster data and sends it to every stream. */
@@ -94,6 +102,18 @@ export class ClusterServer implements AsyncDisposable {
         document: () => Promise.resolve(this.#cluster),
         events: { open: (request) => this.#open(request), journal: this.#journal },
       }),
+      ...findingRoutes(),
+      {
+        method: "POST",
+        path: "/api/v1/switchover/ticket",
+        access: "switchover",
+        answer: ({ headers }) =>
+          headers.get("masterd-token") === "right"
+            ? jsonResponse(200, { ticket: "ticket" })
+            : jsonResponse(403, { error: "A valid token is needed" }, {
+              "masterd-role": "standby",
+            }),
+      },
       {
         method: "POST",
         path: "/api/v1/switchover",

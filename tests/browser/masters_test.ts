@@ -1,3 +1,5 @@
+import assert from "node:assert/strict";
+import type { BrowserPage } from "./browser_page.ts";
 import { SHORT_SESSION } from "../support/daemons/local_cluster.ts";
 import { stateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
@@ -22,3 +24,74 @@ Deno.test("the open page of a standby shows the new leader after the old one is 
   await page.untilText("#masters", new RegExp(`^Leads localhost:${second} this page`));
   await page.untilText("#history", /without service, after a crash/);
 });
+
+Deno.test("the page of a frozen leader does not say that all is well once another one leads", async () => {
+  await using browser = await Chromium.start();
+  await using cluster = await stateCluster(SHORT_SESSION);
+  await using tabs = new AsyncDisposableStack();
+  const pages = new Map<number, BrowserPage>();
+  for (const port of cluster.ports) {
+    cluster.master(port);
+    await cluster.untilStatus(port, ({ role }) => role === "leader" || role === "standby");
+    pages.set(port, tabs.use(await browser.livePage(`http://localhost:${port}/`)));
+  }
+  // The start of a browser tab can outlast a short session, so either master may lead by now.
+  const promise = /If the master localhost:(\d+) fails, localhost:(\d+) can take over/;
+  const [, ...ports] = promise.exec(
+    await pages.get(cluster.ports[0])!.untilText("#verdict", promise),
+  )!;
+  const [first, second] = ports.map(Number) as [number, number];
+  const [leader, page] = [cluster.masters.get(first)!, pages.get(first)!];
+  await untilHeartbeats(first, second);
+  await record(page);
+  Deno.kill(leader.pid, "SIGSTOP");
+  try {
+    await cluster.untilStatus(second, ({ role }) => role === "leader");
+    await page.untilText("#link", /^Disconnected/);
+  } finally {
+    Deno.kill(leader.pid, "SIGCONT");
+  }
+  await page.untilText("#masters", new RegExp(`^Leads localhost:${second}.*Next in the queue`));
+  const views = await recorded(page);
+  const claim = new RegExp(`(All is well:|Leads|is up on) localhost:${first}`);
+  const thawed = views.findLastIndex((text) => /^Disconnected/.test(text));
+  assert.deepEqual(views.slice(thawed).filter((text) => claim.test(text)), []);
+});
+
+Deno.test("a page that is opened later has the current time", async () => {
+  await using cluster = await stateCluster();
+  const [port] = cluster.ports;
+  await cluster.leader(port);
+  await using browser = await Chromium.start();
+  await using first = await browser.livePage(`http://localhost:${port}/`);
+  await first.untilText("#masters", /For ([6-9]|\d\d) s|min/);
+  const openedAt = Math.floor(Date.now() / 1000) * 1000;
+  await using second = await browser.page();
+  await second.call("Emulation.setTimezoneOverride", { timezoneId: "UTC" });
+  await second.call("Page.addScriptToEvaluateOnNewDocument", { source: RECORDER });
+  await second.show(`http://localhost:${port}/`);
+  await second.untilText("#link", /^Live.*\d\d:\d\d:\d\d/);
+  const [time] = (await recorded(second)).flatMap((text) =>
+    /^Live.*? (\d\d:\d\d:\d\d)/.exec(text)?.[1] ?? []
+  );
+  const DAY_MS = 86_400_000;
+  const aheadMs = (Date.parse(`1970-01-01T${time}Z`) - openedAt % DAY_MS + DAY_MS) % DAY_MS;
+  assert.ok(aheadMs < DAY_MS / 2, `${time} is before ${new Date(openedAt).toISOString()}`);
+});
+
+/** Keeps every text that the page shows, because some wrong ones would last only for a moment. */
+const RECORDER = `
+  globalThis.views = [];
+  new MutationObserver(() => {
+    const text = document.querySelector("main")?.innerText.replace(/\\s+/g, " ").trim() ?? "";
+    if (text !== views.at(-1)) views.push(text);
+  }).observe(document, { subtree: true, childList: true, characterData: true });
+`;
+
+async function record(page: BrowserPage): Promise<void> {
+  await page.evaluate(RECORDER);
+}
+
+async function recorded(page: BrowserPage): Promise<string[]> {
+  return await page.evaluate("views") as string[];
+}

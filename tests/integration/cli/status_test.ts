@@ -35,6 +35,7 @@ Deno.test("status --wait returns once a cluster has started, and status then sho
   assert.deepEqual([known?.port, known?.epoch], [cluster.ports[0], masters[0]?.epoch]);
   const { out } = await runStatus(cluster);
   assert.match(out.at(-1)!, /leads \(epoch \d+\); workers: 1 registered, 1 expected$/);
+  assert.match(out[1]!, /^failover: If the master .* fails, .* can take over/);
 
   const other = await runStatus(cluster, "-z", "/cluster_two");
   assert.equal(other.code, 1);
@@ -107,7 +108,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
 
   const { code, out, errors } = await runStatus(cluster, "--wait", "0.1");
   assert.equal(code, 75);
-  assert.equal(out.indexOf("", 2), 6, out.join("\n"));
+  assert.equal(out.indexOf("", 3), 7, out.join("\n"));
   const text = errors.join("\n");
   assert.ok(text.includes(`critical: ${name} and 127.0.0.1:${liar.port} each report that`), text);
   assert.ok(text.includes(`127.0.0.1:${silent.port} does not answer: no answer in time`), text);

@@ -103,7 +103,9 @@ const CLUSTER: ClusterDocument = {
   }],
   paused: { since: "2026-01-02T03:04:05.678Z", by: "ann@a", reason: null },
   service: { state: "up", master: "a:8081", addresses: [], since: null, sentence: "It is up" },
+  failover: { state: "ready", masters: ["b:8081"], sentence: "b can take over", advice: null },
   verdict: { severity: "ok", sentence: "All is well.", advice: null },
+  findings: [{ severity: "ok", sentence: "All is well.", advice: null }],
   switchover: true,
 };
 
@@ -135,6 +137,7 @@ const ROUTES: Readonly<Record<string, readonly Route[]>> = {
   switchoverRoutes: switchoverRoutes({
     switchOver: (to) =>
       Promise.resolve({ outcome: to === "a:1" ? "done" : "refused", message: "x" }),
+    issueTicket: () => "t",
   }),
   // The files of the web page are not part of the API.
   dashboardRoutes: dashboardRoutes(() => STATUS).filter(({ path }) => path === "/"),
@@ -235,6 +238,7 @@ Deno.test("openapi.yaml matches the answers to switchover requests", async () =>
   const sent = { ...headers, "content-length": "12" };
   await compare(path, 200, { headers: sent, body: '{"to":"a:1"}' });
   await compare(path, 409, { headers });
+  await compare(`${path}/ticket`, 200, { headers });
   await compare(path, 400, { headers: { ...headers, "content-length": "2" }, body: "[]" });
 });
 
