@@ -153,6 +153,14 @@ paths:
                   description: "Accepts the loss of unsaved files and an outage if after-stop fails, like `masterd switchover --force`",
                 }
                 validate: { type: boolean, description: "`false` is like `--no-validate`" }
+                epoch: {
+                  type: string,
+                  description: "The epoch of the leadership to end. If another one has begun, the request is refused, unless `to` leads",
+                }
+                ticket: {
+                  type: string,
+                  description: "From `/api/v1/switchover/ticket` of the same master. If it is used or has expired, the request is refused",
+                }
       responses:
         "200": { $ref: "#/components/responses/Switchover" }
         "400": { $ref: "#/components/responses/Error" }
@@ -161,6 +169,26 @@ paths:
         "409": { $ref: "#/components/responses/Switchover" }
         "413": { $ref: "#/components/responses/Error" }
         "503": { $ref: "#/components/responses/Switchover" }
+  /api/v1/switchover/ticket:
+    post:
+      tags: [status]
+      operationId: switchoverTicket
+      summary: Issues a ticket, which keeps a delayed or repeated request from starting a switchover
+      description: A ticket is valid for one request to this master within 15 s.
+      security: [{ token: [operate] }, { tokenHeader: [operate] }]
+      responses:
+        "200":
+          description: The ticket
+          content:
+            application/json:
+              schema:
+                type: object
+                required: [ticket]
+                additionalProperties: false
+                properties:
+                  ticket: { type: string }
+        "401": { $ref: "#/components/responses/Error" }
+        "403": { $ref: "#/components/responses/Error" }
   /api/v1/program/{action}:
     parameters:
       - { name: action, in: path, required: true, schema: { enum: [reload, restart, stop, start] } }
@@ -400,9 +428,10 @@ paths:
       summary: The meaning and the remedy of a finding, whether or not the cluster has it now
       responses:
         "200":
-          description: Its entry in the manual
+          description: Its entry in the manual; HTML if the header `Accept` names it
           content:
             text/plain: { schema: { type: string } }
+            text/html: { schema: { type: string } }
         "404": { $ref: "#/components/responses/Error" }
   /api/v1/openapi.yaml:
     get:
@@ -750,6 +779,7 @@ components:
           paused,
           service,
           verdict,
+          findings,
           switchover,
         ]
       additionalProperties: false
@@ -815,8 +845,13 @@ components:
               state: { type: string, description: As in `masterd quorum-status` }
               isWitness: { const: true, description: Its host is in conf/witnesses }
         service: { $ref: "#/components/schemas/Service" }
+        failover: { $ref: "#/components/schemas/Failover" }
         verdict: { $ref: "#/components/schemas/Verdict" }
         cause: { $ref: "#/components/schemas/Verdict" }
+        findings:
+          type: array
+          description: All findings, the most severe first; without problems, one that is `ok`
+          items: { $ref: "#/components/schemas/Verdict" }
         switchover: {
           type: boolean,
           description: Whether this master accepts `POST /api/v1/switchover`,
@@ -917,6 +952,9 @@ components:
         stoppedAt:
           type: string
           description: When the program was stopped, if that stop continues in its oldest outage
+        failedTarget:
+          type: string
+          description: The master to which a switchover should have led before it, if that has failed
         afterStop:
           enum: [succeeded, failed, unconfirmed]
           description: The state of its after-stop hook when another master could take over
@@ -957,6 +995,10 @@ components:
           description: Null if the service has not returned in this leadership
         downMs: { type: [number, "null"], description: The time without service }
         count: { type: integer, description: The number of outages that this entry combines }
+        failedTarget: {
+          type: string,
+          description: The master to which a cancelled move should have led,
+        }
         cause:
           enum:
             - command failed
@@ -988,6 +1030,19 @@ components:
           type: array
           description: The findings that this one causes; absent if there are none
           items: { $ref: "#/components/schemas/Verdict" }
+    Failover:
+      type: object
+      description: Whether the service would survive the loss of its leader's host
+      required: [state, masters, sentence, advice]
+      additionalProperties: false
+      properties:
+        state: { enum: [ready, planned, unprotected, impossible, unknown] }
+        masters:
+          type: array
+          description: The masters that could take over; empty unless the state is `ready`
+          items: { type: string }
+        sentence: { type: string }
+        advice: { type: [string, "null"], description: How to end planned work }
     Service:
       type: object
       description: What clients get
@@ -1412,6 +1467,10 @@ components:
           anyOf:
             - { type: string }
             - { type: "null" }
+        boot: {
+          type: string,
+          description: Identifies the boot of the host in which its master ran at that time,
+        }
       required: [name, since, by, reason]
       description: An operator keeps this master out of elections
     Status:
@@ -1456,12 +1515,35 @@ components:
                       name: { type: string }
                       digest: { type: string }
                     required: [name, digest]
+                paths:
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      name: { type: string }
+                      digest:
+                        anyOf:
+                          - { type: string }
+                          - { type: "null" }
+                    required: [name, digest]
+                  description: Of masterd.drift.paths; a digest is null if the file is secret, or was not read
               required: [keyId, items]
               description: Of the settings and files of the service; absent without the key from ZooKeeper, or if the configuration is invalid
             ignored:
               type: array
               items: { type: string }
             unapplied: { $ref: "#/components/schemas/Unapplied" }
+            uncompared:
+              type: array
+              items:
+                type: object
+                properties:
+                  name: { type: string }
+                  reason:
+                    enum: [missing, secret, unreadable, too-large, hanging]
+                    type: string
+                required: [name, reason]
+              description: What it cannot compare of masterd.drift.paths; absent if there is nothing
             unusable:
               type: array
               items: { type: string }
@@ -1665,6 +1747,10 @@ components:
               type: array
               items: { type: string }
               description: The other hosts whose first test has not ended
+            hasFallback: {
+              const: true,
+              description: "It has a watchdog, and relies on that of a host that it cannot fence",
+            }
             doubt: { type: string, description: Why it cannot prove that its host holds nothing }
           required: [agent, hasClaim, devices]
           description: Absent without a fence agent, and while this master starts

@@ -18,6 +18,7 @@ import { isLeader, queuePlace } from "./collect/master_snapshot.ts";
 import type { MasterStatus } from "./collect/master_status.ts";
 import { type ClusterSnapshot, masterName, type MasterSnapshot } from "./snapshot.ts";
 import { shortText } from "../base/text/printable.ts";
+import { judgeFailover, unknownFailover } from "./failover.ts";
 import { judgeService, unknownService } from "./service.ts";
 import { serverNotes } from "./ensemble/versions.ts";
 
@@ -69,6 +70,9 @@ export function clusterDocument(
     service: own.role === "stopping"
       ? unknownService("this master is stopping")
       : judgeService(snapshot),
+    failover: own.role === "stopping"
+      ? unknownFailover("this master is stopping")
+      : judgeFailover(snapshot),
     ...verdictOf(snapshot, own),
     switchover: acceptsSwitchovers,
   };
@@ -78,17 +82,21 @@ export function clusterDocument(
 function verdictOf(
   snapshot: ClusterSnapshot,
   { role, node }: MasterStatus,
-): Pick<ClusterDocument, "verdict" | "cause"> {
+): Pick<ClusterDocument, "verdict" | "cause" | "findings"> {
   if (role === "stopping") {
     const name = shortText(masterName(node));
     const sentence = `${name} is stopping, and no longer observes the cluster`;
-    return {
-      verdict: { severity: "warning", sentence, advice: "Open the page of another master" },
-    };
+    const advice = "Open the page of another master";
+    const verdict: ClusterVerdict = { severity: "warning", sentence, advice };
+    return { verdict, findings: [verdict] };
   }
   const findings = diagnose(snapshot);
   const cause = findings[0]?.consequences && { cause: toVerdict(findings[0]) };
-  return { verdict: toVerdict(ungrouped(findings)[0]!), ...cause };
+  return {
+    verdict: toVerdict(ungrouped(findings)[0]!),
+    ...cause,
+    findings: findings.map(toVerdict),
+  };
 }
 
 function toVerdict({ name, severity, sentence, advice, consequences }: Finding): ClusterVerdict {
@@ -126,6 +134,7 @@ export function pastLeadership(recorded: BoundedLeadership): PastLeadership {
     cause,
     ...recorded.maxGapMs !== undefined && { maxGapMs: recorded.maxGapMs },
     ...recorded.stoppedAt && { stoppedAt: shortText(recorded.stoppedAt) },
+    ...recorded.failedTarget && { failedTarget: recorded.failedTarget },
     ...recorded.afterStop && { afterStop: recorded.afterStop },
     ...recorded.fencings && { fencings: recorded.fencings },
     ...isForced && { isForced },

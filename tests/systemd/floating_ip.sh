@@ -45,7 +45,7 @@ follow_recipe() {
   for n in 1 2; do grep '^systemctl ' "${RECIPE}" | on "${n}" sh -e; done
   output="$(on 1 "set -e; cd /opt/masterd; $(grep -E '^(\./masterd|curl) ' "${RECIPE}")" 2>&1 && masterd status && masterd doctor)"
   echo "${output}"
-  [[ "${output}" != *warning* && "${output}" != *"runs no "* && "${output}" == *"3:2181 "*witness*"0 expected"*"All is well"* ]]
+  [[ "${output}" != *warning* && "${output}" != *"runs no "* && "${output}" == *"3:2181 "*witness*" leads (epoch "*"All is well"* ]]
   [[ "$(on 3 'systemctl list-units --plain --no-legend "masterd*"')" =~ ^masterd[^\ ]*-zookeeper-3.service[^$'\n']*$ ]]
 }
 
@@ -125,7 +125,8 @@ operate_witness() {
   shut_down 3
   is_healthy
   masterd maintenance off host3
-  [[ "$(masterd maintenance on host2 2>&1)" == *"loses its quorum"*"does not serve on host3"* ]]
+  [[ "$(masterd maintenance on host2 2>&1 || true)" == *"not in maintenance"*"does not serve on host3"* ]]
+  [[ "$(masterd maintenance on host2 --allow-quorum-loss 2>&1)" == *"warning: ZooKeeper loses its quorum"* ]]
   masterd maintenance off host2
   boot 3
   is_healthy

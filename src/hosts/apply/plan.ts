@@ -213,7 +213,9 @@ function deploySteps(
     ...isRequired || ensemble ? cluster.hosts : work.starts.map(({ host }) => host),
     // A boot must not start a surplus daemon again.
     ...cluster.surplus.filter(({ keepsOthers }) => keepsOthers).map(({ host }) => host),
-  ]).filter(isReached);
+  ]).filter(isReached)
+    // These get their units when their former server has stopped.
+    .filter(({ key }) => !ensemble?.formerHosts.some((host) => host.key === key));
   const ofFiles: Step = {
     text: `Deploy the files of this host to ${hostNames(undeployed)}`,
     run: (to) => to.deploy(),

@@ -32,7 +32,10 @@ export async function addHost(context: CommandContext): Promise<number> {
   const configuration = requireZooKeeper(loaded, "there is no election to join");
   requireLease(loaded);
   const isDryRun = options.flag("dry-run");
-  const act = async (operation: Call["operation"], lock?: Call["lock"]): Promise<number> => {
+  const act = async (given: Call["operation"], lock?: Call["lock"]): Promise<number> => {
+    // A failed login to a dead host is no sign that the hosts lack SSH.
+    const ssh = wish.replaces === undefined ? given.ssh : { ...given.ssh, onFailure: undefined };
+    const operation = { ...given, ssh };
     const addHere = ({ isDryRun }: { isDryRun: boolean }) =>
       add({ ...wish, context, configuration, operation, lock: isDryRun ? undefined : lock });
     if (!options.flag("all")) await addHere({ isDryRun });
