@@ -74,8 +74,6 @@ import DOCS_REFERENCE_DAEMON_UNITS_MD from "../../docs/reference/daemon-units.md
 import DOCS_REFERENCE_DEPLOYMENT_MD from "../../docs/reference/deployment.md" with { type: "text" };
 import DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD from "../../docs/reference/embedded-zookeeper.md" with { type: "text" };
 import DOCS_REFERENCE_FINDINGS_MD from "../../docs/reference/findings.md" with { type: "text" };
-import DOCS_REFERENCE_FINDINGS_MD from "../../docs/reference/findings.md" with { type: "text" };
-import DOCS_REFERENCE_FINDINGS_MD from "../../docs/reference/findings.md" with { type: "text" };
 import DOCS_REFERENCE_FLINK_MD from "../../docs/reference/flink.md" with { type: "text" };
 import DOCS_REFERENCE_GLOSSARY_MD from "../../docs/reference/glossary.md" with { type: "text" };
 import DOCS_REFERENCE_HTTP_API_MD from "../../docs/reference/http-api.md" with { type: "text" };
@@ -231,8 +229,6 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "docs/reference/daemon-units.md": DOCS_REFERENCE_DAEMON_UNITS_MD,
   "docs/reference/deployment.md": DOCS_REFERENCE_DEPLOYMENT_MD,
   "docs/reference/embedded-zookeeper.md": DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD,
-  "docs/reference/findings.md": DOCS_REFERENCE_FINDINGS_MD,
-  "docs/reference/findings.md": DOCS_REFERENCE_FINDINGS_MD,
   "docs/reference/findings.md": DOCS_REFERENCE_FINDINGS_MD,
   "docs/reference/flink.md": DOCS_REFERENCE_FLINK_MD,
   "docs/reference/glossary.md": DOCS_REFERENCE_GLOSSARY_MD,
