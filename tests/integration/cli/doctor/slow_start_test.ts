@@ -7,7 +7,7 @@ import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts
 
 const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; exit 1; }'";
 const SLOW = "not ready after half of masterd.jobmanager.ready-timeout";
-const ADVICE = /^If .* raise masterd.jobmanager.ready-timeout .* `masterd apply`/;
+const ADVICE = /^If .* raise masterd.jobmanager.ready-timeout, and run `masterd apply`/;
 
 async function recoveringCluster(): Promise<LocalCluster> {
   const cluster = await workerCluster({
