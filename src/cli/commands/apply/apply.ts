@@ -136,10 +136,10 @@ async function decide(
   const loaded = await loadFor(context);
   const { configuration } = loaded;
   requireLease(loaded);
+  await checkFiles(loaded, context, { isQuiet: hasWaited });
   const wasLocked = lock?.isHeld;
   const [cluster] = await Promise.all([
     observeCluster(configuration, operation),
-    checkFiles(loaded, context, { isQuiet: hasWaited }),
     rejectOlderMasters(configuration, operation.signal),
   ]);
   const again = () => decide(context, { ...options, hasWaited: true });
