@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { firstOrAll, shortOrFull } from "../support/full_run.ts";
+import { firstOrAll } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -53,44 +53,44 @@ function daemonsOn(host: Host): string[] {
   return [...host.processes().values()].filter((line) => / jobmanager |QuorumPeerMain/.test(line));
 }
 
-Deno.test({
-  name: `add-host makes a single server an ensemble, with its data${whyNot}`,
-  ignore: !rights,
-  async fn({ step }) {
-    await using network = await Network.start({ hosts: 3 });
-    const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
-
-    await step("a refusal leaves conf as it was", async () => {
-      const before = await run("cat conf/*");
-      assert.match(
-        await run("./masterd add-host host3 --replace hots1", { code: 1 }),
-        /hots1 is not a host/,
-      );
-      assert.match(
-        await run("./masterd add-host host3 --replace host1", { code: 1 }),
-        /no quorum without/,
-      );
-      assert.equal(await run("cat conf/*"), before);
-    });
-
-    await step("the third host gets a master, and two hosts a server", async () => {
-      await using writer = new StateWriter(cluster, network.hosts);
-      await writer.assertNothingLost(operator);
-      await add("host3", { isKilled: shortOrFull(false, true) });
-      await writer.assertNothingLost(network.host(3));
-      assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
-      assert.equal(
-        (await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length,
-        3,
-      );
-      assert.match(await run("./masterd add-host host3"), /Nothing to do/);
-    });
-    await assertEqualTrees(cluster, operator);
-  },
-});
-
 // Each of these takes several minutes.
 for (const _ of firstOrAll(0, ["all"])) {
+  Deno.test({
+    name: `add-host makes a single server an ensemble, with its data${whyNot}`,
+    ignore: !rights,
+    async fn({ step }) {
+      await using network = await Network.start({ hosts: 3 });
+      const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+
+      await step("a refusal leaves conf as it was", async () => {
+        const before = await run("cat conf/*");
+        assert.match(
+          await run("./masterd add-host host3 --replace hots1", { code: 1 }),
+          /hots1 is not a host/,
+        );
+        assert.match(
+          await run("./masterd add-host host3 --replace host1", { code: 1 }),
+          /no quorum without/,
+        );
+        assert.equal(await run("cat conf/*"), before);
+      });
+
+      await step("the third host gets a master, and two hosts a server", async () => {
+        await using writer = new StateWriter(cluster, network.hosts);
+        await writer.assertNothingLost(operator);
+        await add("host3", { isKilled: true });
+        await writer.assertNothingLost(network.host(3));
+        assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
+        assert.equal(
+          (await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length,
+          3,
+        );
+        assert.match(await run("./masterd add-host host3"), /Nothing to do/);
+      });
+      await assertEqualTrees(cluster, operator);
+    },
+  });
+
   Deno.test({
     name: `add-host replaces hosts, however often it is killed${whyNot}`,
     ignore: !rights,

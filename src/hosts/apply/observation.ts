@@ -4,7 +4,7 @@ import type { Configuration } from "../../config/configuration.ts";
 import { hasConfFile } from "../../config/syntax/conf_file.ts";
 import { ClusterCollector } from "../../diagnosis/collect/cluster_collector.ts";
 import { parsePlace } from "../../diagnosis/collect/master_snapshot.ts";
-import { type ClusterSnapshot, masterRole } from "../../diagnosis/snapshot.ts";
+import { type ClusterSnapshot, leaderName, masterRole } from "../../diagnosis/snapshot.ts";
 import { findMaintenance, type Maintenance } from "../../election/maintenance.ts";
 import { normalHost } from "../../net/locality.ts";
 import { type Change, compareSetups, compareZooCfgs, isOfZooCfg } from "../../reload/comparison.ts";
@@ -73,11 +73,14 @@ export async function observeCluster(
 ): Promise<Observation> {
   const hosts = await clusterHosts(configuration, operation.installation);
   const calls = new HostCalls(operation);
-  const [ofListed, snapshot] = await Promise.all([
+  const [ofListed, first] = await Promise.all([
     surveyHosts(hosts, { ...operation, calls }),
     takeSnapshot(configuration, operation.signal),
   ]);
-  const survey = await withFormerHosts(ofListed, { ...operation, masters: unlisted(snapshot) });
+  const survey = await withFormerHosts(ofListed, { ...operation, masters: unlisted(first) });
+  // If a master that leaves is not known to lead, the service moves twice. So a slow answer gets a second chance.
+  const isInDoubt = survey.former.master.length > 0 && !(first && leaderName(first));
+  const snapshot = isInDoubt ? await takeSnapshot(configuration, operation.signal) ?? first : first;
   const pending = await compareWith(survey, operation);
   const listed = {
     masters: await configuredMasters(configuration),
@@ -288,8 +291,8 @@ function findSurplus(
   { listed, snapshot }: { listed: ClusterDaemons; snapshot: ClusterSnapshot | undefined },
 ): Surplus[] {
   const { former, missing, hosts } = survey;
-  const leader = snapshot?.masters.find(({ expected, answer }) =>
-    !expected && masterRole(answer) === "leader"
+  const leader = snapshot?.masters.find(({ name, expected, answer }) =>
+    !expected && (masterRole(answer) === "leader" || name === leaderName(snapshot))
   );
   const seen = new Set<string>();
   return distinctHosts([...hosts.map(({ host }) => host), ...missing]).flatMap((host) => {
