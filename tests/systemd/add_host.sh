@@ -83,7 +83,7 @@ replacement() {
     [[ "$(wc -l <"${OUTPUT}")" == 2 && "$(grep -c ' package1$' "${OUTPUT}")" == 2 ]]
   done
   grep -hs '^info ' "${hosts_dir}"/*/root/notified
-  if grep -hsv '^info ' "${hosts_dir}"/*/root/notified; then false; fi
+  if grep -Ehsv '^(info|ok) ' "${hosts_dir}"/*/root/notified; then false; fi
   orders_are ''
 }
 
