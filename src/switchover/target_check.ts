@@ -27,6 +27,8 @@ export interface CheckOptions {
   epoch?: bigint;
   /** How long to wait for a target that is starting. */
   timeoutMs: number;
+  /** Ends that wait earlier, because the operator's confirmation has expired. */
+  isLate?: () => boolean;
   isForced?: boolean;
   cause?: SwitchoverCause;
   onWait?: (message: string) => void;
@@ -42,7 +44,7 @@ const HELD_MS = 10_000;
 export async function checkSwitchover(
   zk: ZooKeeper,
   configuration: Configuration,
-  { to, epoch, timeoutMs, isForced, cause, onWait, signal }: CheckOptions,
+  { to, epoch, timeoutMs, isLate, isForced, cause, onWait, signal }: CheckOptions,
 ): Promise<SwitchoverCheck> {
   const layout = electionLayout(configuration.zookeeper.namespace);
   const maintenance = to && findMaintenance(await readMaintenance(zk, { layout, signal }), to);
@@ -58,6 +60,9 @@ export async function checkSwitchover(
     );
     if (isTargetMissing(check)) {
       return await staleTarget(zk, configuration, { to, signal }) ?? check;
+    }
+    if (check.kind === "leads-already" && to !== undefined) {
+      return await endedLeadership(configuration, to, signal) ?? check;
     }
     if (check.kind !== "plan" || isForced) return check;
     const { participant, name } = check.plan.target;
@@ -101,7 +106,7 @@ export async function checkSwitchover(
     if (status === undefined) return isUnfit ? unable(participant, "its own checks fail") : check;
     const reason = reasonToWait(status, { isUnfit });
     if (reason === undefined) return check;
-    if (monotonicNow() >= deadline) return unable(participant, reason);
+    if (monotonicNow() >= deadline || isLate?.()) return unable(participant, reason);
     if (round === 0) onWait?.(`waiting for ${participant}: ${reason}`);
     await delay(INTERVAL_MS, { signal });
   }
@@ -118,6 +123,17 @@ export async function untilHeldBack(
     if (wait?.for !== "cleanup" && wait?.for !== "disk") since = monotonicNow();
     else if (monotonicNow() - since >= HELD_MS) return wait;
   }
+}
+
+/** After a quick reboot, ZooKeeper still names the former process of a master as the leader, until its session expires. */
+async function endedLeadership(
+  configuration: Configuration,
+  name: string,
+  signal: AbortSignal,
+): Promise<SwitchoverCheck | undefined> {
+  const status = await askStatus(configuration, name, { signal });
+  if (status === undefined || status.role === "leader" || status.isElected) return undefined;
+  return unable(name, "its leadership has ended; try again when the next leader is elected");
 }
 
 /** Explains why a master with a stale DRBD replica is not in the queue. */
