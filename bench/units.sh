@@ -113,12 +113,12 @@ measure_all() { # PRODUCT
 
 # Of the master and its release unit, and of systemd, which answers their questions.
 processor_us() { # HOST
-  cat "${cgroups}/$1"/{init.scope,system.slice/masterd*-{jobmanager,release}-*}/cpu.stat 2>/dev/null |
+  cat "${cgroups}/$1"/{init.scope,system.slice/*masterd*-{jobmanager,release}-*}/cpu.stat 2>/dev/null |
     awk '/^usage_usec/ { sum += $2 } END { printf "%.0f", sum }' || true
 }
 
 private_kb() { # HOST
-  find "${cgroups}/$1" -regex '.*/masterd.*-\(jobmanager\|release\)-.*/cgroup.procs' -exec sed 's,.*,/proc/&/smaps_rollup,' {} + |
+  find "${cgroups}/$1" -regex '.*masterd.*-\(jobmanager\|release\)-.*/cgroup.procs' -exec sed 's,.*,/proc/&/smaps_rollup,' {} + |
     tr '\n' '\0' | xargs -0r grep -hs ^Pss_Anon | awk '{ sum += $2 } END { print sum }' || true
 }
 

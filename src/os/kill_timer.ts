@@ -19,7 +19,7 @@ export class KillTimer implements Disposable {
     this.#id = id[0]!;
   }
 
-  /** Replaces the previous time. */
+  /** Replaces the previous time. 0 stops the timer. */
   killAfter(ms: number): void {
     const [seconds, nanoseconds] = [Math.floor(ms / 1000), Math.floor(ms % 1000 * 1e6)];
     const setting = BigInt64Array.of(0n, 0n, BigInt(seconds), BigInt(nanoseconds));

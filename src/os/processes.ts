@@ -16,6 +16,7 @@ export interface ProcessStatus {
 
 const [PR_SET_PDEATHSIG, PR_SET_CHILD_SUBREAPER] = [1, 36];
 const SIGURG = 23n;
+const SIGKILL_MASK = 1n << 8n;
 const RLIMIT_NOFILE = 7;
 const RLIMIT_LOCKS = 10;
 const WNOHANG = 1;
@@ -74,6 +75,12 @@ export function readProcess(pid: number): ProcessStatus | undefined {
 export function readUserIds(pid: number): number[] {
   const ids = /^Uid:\t(.*)/m.exec(readKernelFile(`/proc/${pid}/status`) ?? "")?.[1];
   return ids?.split("\t").map(Number) ?? [];
+}
+
+/** Whether a process has got SIGKILL, but waits in the kernel. */
+export function isBeingKilled(pid: number): boolean {
+  const masks = readKernelFile(`/proc/${pid}/status`)?.matchAll(/^(?:Sig|Shd)Pnd:\t(\w+)/gm) ?? [];
+  return [...masks].some(([, mask]) => BigInt(`0x${mask}`) & SIGKILL_MASK);
 }
 
 /** In clock ticks since the boot. It tells processes with the same PID apart. */

@@ -1,4 +1,4 @@
-# shellcheck shell=bash disable=SC2154
+# shellcheck shell=bash disable=SC2034,SC2154
 # Evicts the files in /opt/masterd of one machine from memory, as memory pressure would. Sourced after hosts.sh. Needs gcc.
 # If that directory is on bindfs, it needs `-o kernel_cache`: otherwise, opening a file drops even its locked pages.
 
@@ -19,4 +19,15 @@ evict_pages() { # MACHINE
   done < <(find "${cgroups}/$1" -name cgroup.procs -exec cat {} + || true)
   sleep 0.1
   for file in "${files[@]}"; do dd "if=${file}" iflag=nocache count=0 status=none; done
+}
+
+# The disk stalls while its file server, disks[N], is stopped. ZooKeeper's data is on another one.
+create_stallable_disk() { # N
+  local disk="${hosts_dir}/$1/disk" home="${hosts_dir}/$1/root/opt/masterd"
+  mkdir -p "${disk}/state" "${home}"
+  bindfs -f -o kernel_cache "${disk}" "${home}" &
+  disks[$1]=$!
+  disown
+  wait_for 30 mountpoint -q "${home}"
+  mount --bind "${disk}/state" "${home}/state"
 }

@@ -61,9 +61,9 @@ case_choice() {
   add_stop_action 3
   says 'too short .* at least 6s' "${INIT} --failover-time 4s"
   says 'after about 6 s' "${INIT}"
-  not said 'two hosts can have the address|cleanup-reserve'
+  not said cleanup-reserve
   uninstall
-  says 'after about 4 s.* more than 3 s.*two hosts can have the address' "${INIT}"
+  says 'after about 4 s.* more than 3 s' "${INIT}"
   says 'is up to date' "${INIT} --skip-checks"
   add_stop_action 3
   says 'host3: nginx.service has a stop action.*is up to date' "${INIT}"
@@ -75,7 +75,7 @@ freeze_leaders() {
   for ((round = 0; round < ROUNDS; round++)); do
     old="$(leader)"
     # shellcheck disable=SC2046 # One word for each process.
-    kill -STOP $(find "${cgroups}/${old}"/system.slice/masterd*jobmanager* -name cgroup.procs -exec cat {} +)
+    kill -STOP $(find "${cgroups}/${old}"/system.slice/*masterd*jobmanager* -name cgroup.procs -exec cat {} +)
     disconnect "${old}"
     wait_for 60 has_moved "${old}"
     not grep -q -e '-- 10.77.0.100$' "/proc/${machines[old]}/net/fib_trie"

@@ -25,17 +25,6 @@ leader() { sed -nE '$s/.* host(.),.*/\1/p' "${observed}/starts"; }
 holds() { [[ "$(<"/proc/${machines[$1]}/net/fib_trie")" == *"-- ${ADDRESS}"* ]]; }
 get() { curl --silent --show-error --fail --noproxy '*' --max-time 5 --output /dev/null "$1"; }
 
-# The disk stalls while its file server is stopped. ZooKeeper's data is on another one.
-create_disk() { # N
-  local disk="${hosts_dir}/$1/disk" home="${hosts_dir}/$1/root/opt/masterd"
-  mkdir -p "${disk}/state" "${home}"
-  bindfs -f -o kernel_cache "${disk}" "${home}" &
-  disks[$1]=$!
-  disown
-  wait_for 30 mountpoint -q "${home}"
-  mount --bind "${disk}/state" "${home}/state"
-}
-
 set_up() {
   local n first="${hosts_dir}/1/disk"
   create_network
@@ -43,7 +32,7 @@ set_up() {
     create_host "${n}"
     install_service "${n}"
     allow_eviction "${n}"
-    create_disk "${n}"
+    create_stallable_disk "${n}"
   done
   tar -xzf "${packages}"/masterd-*-linux-*.tar.gz -C "${first}" --strip-components=1
   if [[ -n "${MASTERD_BIN:-}" ]]; then

@@ -46,7 +46,7 @@ case_frozen_leader() {
 shopt -s globstar dotglob
 unit=$(echo /sys/fs/cgroup/system.slice/masterd-*-jobmanager-*.service)
 while sleep 0.1; do
-  for file in "${unit}"/**/cgroup.procs; do
+  for file in "${unit}"/**/cgroup.procs /sys/fs/cgroup/system.slice/guard-masterd-*/cgroup.procs; do
     while read -r pid; do kill -STOP "${pid}"; done <"${file}"
   done 2>/dev/null
 done

@@ -16,6 +16,7 @@ import { bootId } from "../../os/boot_id.ts";
 import { isArmed, WatchdogDevice, type WatchdogSystem } from "../watchdog/device.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { deleteNodes, noteCleanup, removeNote } from "./claim_writer.ts";
+import { endGuardScope } from "./guard_scope.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
 import { type OpenedFile, SessionFile } from "./session_file.ts";
@@ -25,6 +26,10 @@ import { decodeRecord, MAX_RECORD_BYTES, type SessionRecord } from "./session_re
 const RECORD_WAIT_MS = 1000;
 /** Longer than a release by the guard or the watch of a dead daemon waits for ZooKeeper. */
 const TAKEOVER_LOCK_MS = 7000;
+/** ExecStopPost= needs about this long to start, and then the lock. It gives a slow ZooKeeper the rest of its time. */
+export const BEFORE_STOP_POST_MS = 200;
+/** An outer guard that has the lock has already killed the units and removed the addresses, so only the failover waits. */
+const OUTER_TURN_MS = 200;
 
 export interface ReleaseOptions extends CloserOptions {
   logger: Logger;
@@ -37,6 +42,10 @@ export interface ReleaseOptions extends CloserOptions {
   guarded?: { id: string; remains: Promise<Remains | undefined> };
   /** This process is outside the daemon's unit, whose ExecStopPost= will release whatever this one leaves. */
   isOutsideUnit?: boolean;
+  /** The caller has seen the death of the daemon, and has already ended its program and removed its addresses. */
+  isAfterKill?: boolean;
+  /** For ExecStopPost= of the daemon's unit, which takes over from the outer guard. */
+  endsOuterGuard?: boolean;
   /** Called with the claim of the daemon, unless it is known to be deleted. */
   onClaimLeft?: (path: string) => void;
 }
@@ -202,19 +211,24 @@ async function peekRecord(path: string): Promise<SessionRecord | undefined> {
 }
 
 async function release(path: string, options: ReleaseOptions): Promise<ReleaseOutcome> {
-  const { signal, lockLimitMs = 1000 } = options;
+  const { signal, guarded, isAfterKill, endsOuterGuard, lockLimitMs = 1000 } = options;
   signal.throwIfAborted();
   const found = await openPrivateFile(path);
   if (found.kind === "missing") return { kind: "no-file" };
   if (found.kind === "refused") return { kind: "unusable", reason: found.reason };
   using file = found.file;
   // A guard learns of the death of its daemon before the kernel releases the lock.
-  const early = options.guarded && await connectEarly(found, options);
+  const early = guarded || isAfterKill ? await connectEarly(found, options) : undefined;
   using _ = early?.closer;
-  if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
+  if (isAfterKill) early?.closer.connectAfterKill();
+  const locking = lockWithin(file, lockLimitMs, signal);
+  const turn = { act: "The outer guard", timeoutMs: OUTER_TURN_MS };
+  if (endsOuterGuard) await abandonAfter(() => locking, turn).catch(() => endGuardScope(signal));
+  if (!await locking) return { kind: "still-held" };
   const [isCurrent, content] = await Promise.all([isAt(path, found.info), readContent(file)]);
   // The file was deleted before the lock was released, by a graceful shutdown or another release.
   if (!isCurrent) return { kind: "no-file" };
+  if (endsOuterGuard) await endGuardScope(signal);
   const outcome = await releaseLocked(content, { ...options, early, info: found.info });
   if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
   await file.truncate();
@@ -250,10 +264,9 @@ async function releaseLocked(
 ): Promise<ReleaseOutcome> {
   const isUnchanged = early?.content.length === content.length &&
     early.content.every((byte, index) => byte === content[index]);
-  if (isUnchanged) return await cleanUpAndClose(early.closer, options);
   let record: SessionRecord | undefined;
   try {
-    record = decodeRecord(content);
+    record = isUnchanged ? early.closer.record : decodeRecord(content);
   } catch (error) {
     if (!(error instanceof SyntaxError)) throw error;
     return { kind: "unusable", reason: error.message };
@@ -261,6 +274,7 @@ async function releaseLocked(
   if (record === undefined) return { kind: "already-over" };
   const reason = options.isOutsideUnit ? await whyUnitIsNeeded(record, options.signal) : undefined;
   if (reason !== undefined) return { kind: "left-to-unit", reason };
+  if (isUnchanged) return await cleanUpAndClose(early.closer, options);
   if (mayBeCopy(record, info)) {
     options.logger.info("closing no session: the session file is a copy, or from another boot");
     // The rest of the cleanup affects only this host, and after-stop is due after a power loss.

@@ -1,6 +1,7 @@
 import { join } from "node:path";
 import type { SessionCredentials } from "#zookeeper";
 import type { VirtualIp } from "../../net/virtual_ip.ts";
+import { endGuardScope } from "./guard_scope.ts";
 import { takeOverSessionFile } from "./release_session.ts";
 import type { SessionFile } from "./session_file.ts";
 import type { DaemonPlace } from "./session_record.ts";
@@ -38,6 +39,7 @@ export async function openSessionRecorder(
   let unfinished: Unfinished | undefined;
   const onHookFailed = (found: Unfinished) => unfinished = found;
   const inherited: Inherited = {};
+  await endGuardScope(signal);
   const file = await takeOverSessionFile(path, {
     logger,
     signal,

@@ -4,13 +4,16 @@
  * deadline, adds and removes, so no renewal by a daemon that was frozen can restore an address.
  * @module
  */
-import { sleep } from "../../base/async/delay.ts";
+import { aborted } from "../../base/async/abortable.ts";
+import { abortAfter } from "../../base/async/time_limit.ts";
 import { describeError } from "../../base/log/logger.ts";
 import { type LineWriter, readLines } from "../../base/text/lines.ts";
 import { type AddressRemoval, nameOf } from "../../net/virtual_ip.ts";
 import { Alarm } from "../../os/alarm.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { sinceBootMs } from "../../os/boot_clock.ts";
+import type { KillTimer } from "../../os/kill_timer.ts";
+import { isBeingKilled, onParentExiting } from "../../os/processes.ts";
 import { addAddress, KILL_WAIT_MS, removeAddress } from "./addresses.ts";
 import { MAX_LIFETIME_S, type PlacedIp } from "./placement.ts";
 
@@ -27,6 +30,9 @@ export const RESERVED_MS: Readonly<Record<AddressRemoval, number>> = {
   // For a late timer. The removal itself takes less than a millisecond.
   guard: 100,
 };
+
+/** A guard that takes longer for an order is considered frozen. */
+export const REPLY_LIMIT_MS = 2000;
 
 const RETRY_MS = 20;
 
@@ -56,17 +62,44 @@ export function lifetimeFor(leftMs: number, removal: AddressRemoval): number {
   return Math.min(seconds, MAX_LIFETIME_S);
 }
 
-/** Returns when the input has ended, which means that the daemon is gone, and the addresses are removed. */
+/** For a guard that systemd does not kill together with its daemon. */
+interface OutsideUnit {
+  /** Kills a guard that is suspended between its check of the deadline and the addition of an address. */
+  killTimer: Pick<KillTimer, "killAfter">;
+  /** Called when the daemon has died with the addresses. They stay until it returns, or the signal aborts. */
+  endProgram(signal: AbortSignal): Promise<void>;
+}
+
+/** Returns when the daemon is gone, and the addresses are removed. */
 export async function runAddressGuard(
   input: AsyncIterable<Uint8Array>,
   output: LineWriter,
+  { killTimer, endProgram = aborted }: Partial<OutsideUnit> = {},
 ): Promise<void> {
-  using guard = new AddressGuard();
-  for await (const line of readLines(input)) {
-    const reply = guard.execute(JSON.parse(line));
-    if (reply !== undefined) output.write(`${JSON.stringify(reply)}\n`);
-  }
-  await guard.untilKilled();
+  const exiting = Promise.withResolvers<void>();
+  let hasLeftProgram = false;
+  using guard = new AddressGuard(() => {
+    // systemd has then killed the guard of the program, too, but runs no cleanup before the daemon has exited.
+    hasLeftProgram ||= isBeingKilled(Deno.ppid);
+    if (hasLeftProgram) exiting.resolve();
+  });
+  // The input does not end while a thread of the dead daemon waits for a disk.
+  using _ = onParentExiting(exiting.resolve);
+  let hasDaemon = true;
+  const executeAll = async (): Promise<void> => {
+    for await (const line of readLines(input)) {
+      if (!hasDaemon) return;
+      killTimer?.killAfter(REPLY_LIMIT_MS);
+      const reply = guard.execute(JSON.parse(line));
+      killTimer?.killAfter(0);
+      if (reply !== undefined) output.write(`${JSON.stringify(reply)}\n`);
+    }
+  };
+  await Promise.race([executeAll(), exiting.promise]);
+  hasDaemon = false;
+  if (!guard.hasAddresses && !hasLeftProgram) return;
+  // The deadline still applies, and nothing that goes wrong here may keep the addresses.
+  await abortAfter({ ms: KILL_WAIT_MS }, endProgram).catch(() => {});
 }
 
 class AddressGuard implements Disposable {
@@ -75,6 +108,9 @@ class AddressGuard implements Disposable {
   #removeAt = -Infinity;
   /** By this time the kernel has removed them. Later, they may belong to another master on this host. */
   #goneAt = -Infinity;
+
+  /** `onExpiry` is called when the deadline has taken the addresses. */
+  constructor(readonly onExpiry: () => void) {}
 
   execute(order: AddressOrder): AddressReply | undefined {
     if (order.kind === "forget") return void (this.#held = []);
@@ -88,9 +124,8 @@ class AddressGuard implements Disposable {
     }
   }
 
-  /** Gives the guard of the command a moment. The deadline still applies. */
-  async untilKilled(): Promise<void> {
-    if (this.#held.length > 0) await sleep(KILL_WAIT_MS, new AbortController().signal);
+  get hasAddresses(): boolean {
+    return this.#held.length > 0;
   }
 
   [Symbol.dispose](): void {
@@ -123,7 +158,10 @@ class AddressGuard implements Disposable {
     const now = monotonicNow();
     const leftMs = this.#removeAt - sinceBootMs();
     try {
-      if (leftMs <= 0) this.#remove();
+      if (leftMs <= 0 && this.hasAddresses) {
+        this.#remove();
+        this.onExpiry();
+      }
     } catch {
       // It is tried again. The daemon tries, too, and logs the error.
     }

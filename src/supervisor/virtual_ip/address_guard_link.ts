@@ -4,10 +4,8 @@ import { nameOf } from "../../net/virtual_ip.ts";
 import { signalChild } from "../../os/processes.ts";
 import { type GuardProcess, HOST } from "../guard/guard_system.ts";
 import { StartLimit } from "../guard/start_limit.ts";
-import type { AddressOrder, AddressReply } from "./address_guard.ts";
+import { type AddressOrder, type AddressReply, REPLY_LIMIT_MS } from "./address_guard.ts";
 
-/** A guard that takes longer is considered frozen. */
-const REPLY_LIMIT_MS = 2000;
 const startLimit = new StartLimit(HOST.limits);
 
 export class AddressGuardGoneError extends Error {

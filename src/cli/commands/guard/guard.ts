@@ -12,11 +12,11 @@ export async function guard(context: CommandContext): Promise<number> {
   const { options } = context;
   context.limitTo?.({ sasl: options.flag("sasl") });
   for (const name of IGNORED_SIGNALS) Deno.addSignalListener(name, () => {});
-  if (options.flag("addresses")) {
-    await runAddressGuard(readChunks(Deno.stdin), new LineWriter(Deno.stdout));
-  } else {
-    // The guard of addresses needs neither this code, nor the memory for it.
-    await (await import("./command_guard.ts")).guardCommand(context);
-  }
+  const sessionFile = options.text("session-file");
+  // Each kind of guard needs neither the code of the others, nor the memory for it.
+  if (!options.flag("addresses")) await (await import("./command_guard.ts")).guardCommand(context);
+  else if (sessionFile) {
+    await (await import("./outer_guard.ts")).guardOutsideUnit(context, sessionFile);
+  } else await runAddressGuard(readChunks(Deno.stdin), new LineWriter(Deno.stdout));
   return EXIT_OK;
 }

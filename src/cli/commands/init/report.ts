@@ -47,7 +47,7 @@ export function reportProtection(
     print: CommandContext["print"];
   },
 ): void {
-  const { watchdog, fencing, service } = configuration;
+  const { watchdog, fencing } = configuration;
   if (timing) {
     const hasWatchdog = watchdog !== undefined &&
       (reservedTimeoutMs(watchdog) !== undefined || watchdog.timeoutMs <= timing.toleratedMs);
@@ -58,11 +58,6 @@ export function reportProtection(
   if (watchdog) {
     print(
       `The watchdog resets a leader's host that hangs for about ${watchdog.timeoutMs / 1000} s.`,
-    );
-  } else if (service.virtualIpRemoval === "guard") {
-    print(
-      "If the disk with masterd stalls, two hosts can have the address for up to 3.3 s. " +
-        "--failover-time 6s prevents that.",
     );
   }
   if (fencing) print(describeFallback(configuration));

@@ -1,5 +1,6 @@
 import { resolve } from "node:path";
 import {
+  BEFORE_STOP_POST_MS,
   prepareRelease,
   type ReleaseOutcome,
   releaseSession,
@@ -27,8 +28,6 @@ const BEFORE_RESTART_MS = 300;
  * when this time begins, so it need not fit into the lease.
  */
 const BEFORE_LEADER_RESTART_MS = 2000;
-/** ExecStopPost= needs about this long to start, and then the lock. It gives a slow ZooKeeper the rest of its time. */
-const BEFORE_STOP_POST_MS = 200;
 
 /** Closes the session of a dead daemon and prints the result in one line. */
 export async function release(context: CommandContext): Promise<number> {
@@ -50,6 +49,8 @@ export async function release(context: CommandContext): Promise<number> {
     : await releaseSession(path, {
       logger,
       signal: new AbortController().signal,
+      // Only ExecStopPost= has this variable, so the daemon is dead.
+      endsOuterGuard: Boolean(context.environment.SERVICE_RESULT),
       ...delaysRestart(context) &&
         { closeLimitMs: BEFORE_RESTART_MS, leaderCloseLimitMs: BEFORE_LEADER_RESTART_MS },
     });
