@@ -28,6 +28,8 @@ export interface Program {
   ): AsyncDisposable | undefined;
   /** Lets it read its configuration again. */
   reload(options: ReloadOptions): Promise<ReloadResult>;
+  /** Called when a start is imminent, to make it faster. */
+  prepare?(): void;
   /** Why this host could not start it. Called regularly; rejects if that is unknown. */
   findObstacle?(signal: AbortSignal): Promise<Obstacle | undefined>;
   /** Finds its disks and stop actions, unless they are known. Rejects only with the signal's reason. */

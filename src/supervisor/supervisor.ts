@@ -369,7 +369,7 @@ export class Supervisor implements AsyncDisposable {
 
   async #oversee(command: SupervisedCommand, link: GuardLink): Promise<void> {
     await command.run();
-    const { isGone } = await command.ended;
+    const { isGone, cause } = await command.ended;
     const unfinished = isGone ? undefined : { workload: command.workload, reason: command.remains };
     if (this.#holdings.run.kind === "active") {
       if (command.beforeStart !== "failed") this.note({ kind: "acquired" });
@@ -378,7 +378,7 @@ export class Supervisor implements AsyncDisposable {
     this.note({ kind: "ended", unfinished });
     if (isGone) void this.#onWorkload(undefined);
     this.#running = undefined;
-    this.#guards.release(link, { isDone: isGone });
+    this.#guards.release(link, { isDone: isGone, wasStopped: cause === "stop" });
   }
 }
 

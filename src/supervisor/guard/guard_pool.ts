@@ -14,6 +14,8 @@ import type { Workload } from "../workload/workload.ts";
 const CLOCK_REQUESTS = 3;
 /** How long the result of a check that `wake` has started is valid. */
 const CHECK_VALID_MS = 1000;
+/** The start of a guard takes more processor time than a whole switchover, whose last steps follow the stop. */
+const MOVE_MS = 300;
 
 export interface GuardPoolOptions {
   argv: readonly string[];
@@ -46,6 +48,8 @@ export class GuardPool implements AsyncDisposable {
   readonly #filling: Promise<void>;
   #hasCgroup: boolean | undefined;
   #lastError: unknown;
+  /** Set while the next guard may start late. Aborts when it is needed. */
+  #pause: AbortController | undefined;
   #check: { link: GuardLink; answers: Promise<boolean>; startedAt: number } | undefined;
 
   constructor(options: GuardPoolOptions) {
@@ -61,6 +65,7 @@ export class GuardPool implements AsyncDisposable {
 
   /** Checks in advance that the guard responds, so that `acquire` does not have to wait for it. */
   wake(): void {
+    this.#pause?.abort();
     const { value } = this.#slot;
     if (value.kind !== "ready") return;
     const { guard: { link } } = value;
@@ -72,6 +77,7 @@ export class GuardPool implements AsyncDisposable {
 
   /** Waits for a guard that is ready and responds. */
   async acquire(signal: AbortSignal): Promise<ReadyGuard> {
+    this.#pause?.abort();
     const { ms } = this.#startLimit;
     const late = new AbortController();
     const timer = setTimeout(() => late.abort(this.#notReady(ms)), ms);
@@ -91,9 +97,10 @@ export class GuardPool implements AsyncDisposable {
 
   /**
    * Starts a new guard to replace an acquired one. With `isDone`, the old guard must exit, and is killed if it does
-   * not; otherwise it still has to kill its workload.
+   * not; otherwise it still has to kill its workload. `wasStopped` lets a move of the leadership go first.
    */
-  release(link: GuardLink, options: { isDone: boolean }): void {
+  release(link: GuardLink, options: { isDone: boolean; wasStopped?: boolean }): void {
+    this.#pause = options.isDone && options.wasStopped ? new AbortController() : undefined;
     this.#slot.set({ kind: "empty" });
     if (!options.isDone || link.gone.aborted) return;
     this.#exiting.add(link);
@@ -125,6 +132,7 @@ export class GuardPool implements AsyncDisposable {
     while (!signal.aborted) {
       try {
         await this.#slot.until(({ kind }) => kind === "empty", { signal });
+        await this.#afterPause(signal);
         await this.#fill(signal);
         pauses = backoff(limits.pauses);
       } catch (error) {
@@ -135,6 +143,14 @@ export class GuardPool implements AsyncDisposable {
         await sleep(pauseMs, signal);
       }
     }
+  }
+
+  async #afterPause(signal: AbortSignal): Promise<void> {
+    if (this.#pause === undefined) return;
+    using either = new AnySignal([signal, this.#pause.signal]);
+    await sleep(MOVE_MS, either.signal);
+    this.#pause = undefined;
+    signal.throwIfAborted();
   }
 
   /** Starts a guard and waits until it is acquired; rejects if it fails before. */

@@ -305,7 +305,10 @@ export class VirtualIps implements AsyncDisposable {
         if (holding.error instanceof AddressGuardGoneError && holding.tolerated <= 0) {
           await delay(RENEWAL_INTERVAL_MS, { signal });
         }
-        if (dueAt === undefined || this.#isStale || holding.error) await this.retest();
+        // A standby has followed the network, but a problem that it has found may have ended without an event.
+        const isUnknown = dueAt === undefined &&
+          (this.#places.length === 0 || this.#places.some(placeProblem));
+        if (isUnknown || this.#isStale || holding.error) await this.retest();
         lifetimeMs = await this.#renew(holding, signal);
         holding.error = undefined;
       } catch (error) {

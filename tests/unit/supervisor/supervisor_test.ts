@@ -274,13 +274,29 @@ for (const when of ["before", "by"]) {
     const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
     if (when === "before") await running.stop();
     const closed = own[Symbol.asyncDispose]();
-    // The spare guard is killed immediately.
-    await until(() => own.system.events, ({ length }) => length > 0);
+    await running.ended;
+    // A close that kills guards needs no timer for that.
+    await new Promise((resolve) => setTimeout(resolve));
     own.system.guards[0]!.end();
     await closed;
-    assert.deepEqual(own.system.events, ["guard 1 killed"]);
+    assert.ok(!own.system.events.includes("guard 0 killed"));
   });
 }
+
+Deno.test("after a stop, the next guard starts late, unless a start is imminent", async () => {
+  await using own = supervised();
+  const { guards } = own.system;
+  for (const isImminent of [true, false]) {
+    const running = await own.supervisor.start(new FakeRunContext(), LIMIT);
+    const count = guards.length;
+    await running.stop();
+    await own.supervisor.untilSettled();
+    if (isImminent) own.supervisor.prepare();
+    await new Promise((resolve) => setTimeout(resolve));
+    assert.equal(guards.length, count + Number(isImminent));
+    await until(() => guards.length, (length) => length > count);
+  }
+});
 
 Deno.test("closing kills a guard that does not exit after its command", async () => {
   const own = supervised();

@@ -39,6 +39,10 @@ export interface WatchedSetup extends Pick<UnitPlan, "afterStop" | "drbd" | "sav
 /** Outlasts a slow reload of systemd. */
 const PATIENCE_MS = 60_000;
 const RETRY_MS = 200;
+/** For how long a survey counts as current. A start that has had to wait, as for fencing, needs another. */
+const CURRENT_MS = 1000;
+/** A little more than the interval of `check()`. */
+const CHECKED_MS = 12_000;
 /** The checks start many processes. They run this rarely, unless a file has changed. */
 const REVIEW_INTERVAL_MS = 3_600_000;
 const PLACES = ["/etc/fstab", UNIT_DIRECTORY, "/usr/lib/systemd/system", "/run/systemd/generator"];
@@ -53,6 +57,9 @@ export class UnitWatch {
   /** The mounts whose device must exist on a standby, too. */
   #needingDevice: readonly string[] = [];
   #wrongMounts: UnitProblem[] = [];
+  /** The beginning of the last survey, unless it has found a problem or has served a start. */
+  #startable: { at: number; loadMark: string; run: Holdings["run"] } | undefined;
+  #preparing: Promise<unknown> | undefined;
   /** The units that systemd had called active. That says nothing once the holdings have another run. */
   #active: { names: string[]; run: Holdings["run"] } | undefined;
 
@@ -109,13 +116,22 @@ export class UnitWatch {
     return problems;
   }
 
+  /** Lets the survey of the next `requireStartable()` overlap with the election and the addresses, if it needs one. */
+  prepare(): void {
+    if (this.#isPrepared) return;
+    const limit = { act: "Asking systemd", timeoutMs: CURRENT_MS };
+    // `requireStartable()` repeats a survey that has failed.
+    this.#preparing = abandonAfter((signal) => this.#survey(signal), limit).catch(() => {});
+  }
+
   /** Updates the members before a start. Rejects with a CommandStartError or the signal's reason. */
   async requireStartable(signal: AbortSignal): Promise<void> {
     let lastError: unknown;
     const survey = async (signal: AbortSignal): Promise<string | undefined> => {
+      await this.#preparing;
       for (;; await delay(RETRY_MS, { signal })) {
         try {
-          const reason = await this.#survey(signal);
+          const reason = this.#isPrepared ? undefined : await this.#survey(signal);
           if (reason) return `${reason}; run masterd install-units`;
           const occupied = await this.#findOccupiedPath(signal);
           return occupied
@@ -131,6 +147,7 @@ export class UnitWatch {
       timeoutMs: PATIENCE_MS,
       signal,
     }).catch((error) => `cannot read the units: ${describeError(lastError ?? error)}`);
+    this.#startable = undefined;
     signal.throwIfAborted();
     if (problem) throw new CommandStartError(problem, { problem: "command", isPermanent: true });
   }
@@ -259,16 +276,31 @@ export class UnitWatch {
       `the disk of ${disk.unit} was mounted without masterd; run umount --all-targets ${disk.device} on that host`;
   }
 
+  /**
+   * Whether a start can rely on the last survey. The start of plain daemons does not depend on their state, and touches
+   * nothing that another host could have, so the regular check of a standby is enough for them.
+   */
+  get #isPrepared(): boolean {
+    const { at = -Infinity, loadMark, run } = this.#startable ?? {};
+    const [host, holdings] = [this.#host, this.#options.holdings()];
+    return holdsNothing(holdings) && run === holdings.run && loadMark === host.system.loadMark() &&
+      monotonicNow() - at < (host.endWithKill ? CHECKED_MS : CURRENT_MS);
+  }
+
   /** Returns why this master must not start the units. */
   async #survey(signal: AbortSignal): Promise<string | undefined> {
     const host = this.#host;
     if (host.system.ownUnit() === undefined || !host.system.canKill()) {
       return "it needs a daemon unit of the system, root and cgroup v2 to run program units";
     }
+    const { run } = this.#options.holdings();
+    const beginning = { at: monotonicNow(), loadMark: host.system.loadMark(), run };
+    this.#startable = undefined;
     const suspects = await host.system.protectedUnits();
     await host.survey({ suspects, signal });
     host.record();
     const unprotected = host.listed.find((name) => !suspects.includes(name));
+    this.#startable = unprotected ? undefined : beginning;
     return unprotected && `${unprotected} lacks the drop-in file of masterd`;
   }
 
