@@ -9,6 +9,7 @@
  */
 import * as v from "valibot";
 import { Buffer } from "node:buffer";
+import { concatenate } from "../../base/bytes.ts";
 import { sha256 } from "../../base/checksum.ts";
 import { type AccountKind, type Acl, isAcl } from "./acl.ts";
 import { Ancestry } from "./ancestry.ts";
@@ -110,8 +111,20 @@ export function isFilesEntry(name: string): boolean {
 
 /** Number and size of the regular files. */
 export function sizeOf(files: readonly SavedFile[]): { count: number; bytes: number } {
-  const lengths = files.flatMap(({ content }) => content?.length ?? []);
-  return { count: lengths.length, bytes: lengths.reduce((sum, length) => sum + length, 0) };
+  const contents = contentsOf(files);
+  return { count: contents.length, bytes: contents.reduce((sum, { length }) => sum + length, 0) };
+}
+
+function contentsOf(files: readonly SavedFile[]): Uint8Array[] {
+  return files.map(({ content }) => content).filter((content) => content !== undefined);
+}
+
+/** Whether both saves hold the same files. A missing save counts as one without paths. */
+export function hasSameFiles({ paths }: Manifest, other: Manifest | undefined): boolean {
+  return paths.size === (other?.paths.size ?? 0) &&
+    [...paths].every(([path, archives]) =>
+      JSON.stringify(archives) === JSON.stringify(other!.paths.get(path))
+    );
 }
 
 /** Identifies a save, also after it has become a generation. */
@@ -190,18 +203,21 @@ function hashOf(name: string): number {
 
 /** All contents, a line break, and an index as JSON. A file that grows changes only the last parts. */
 export function encodeArchive(files: readonly SavedFile[]): Uint8Array<ArrayBuffer> {
-  const items = files.map(({ content, names: _, ...file }) => ({
-    ...file,
-    length: content?.length,
-  }));
+  const items = files.map((file) => {
+    const { name, mode, uid, gid, hasLinksAndAcls, acl, defaultAcl, modifiedMs, target } = file;
+    const length = file.content?.length;
+    return { name, mode, uid, gid, hasLinksAndAcls, acl, defaultAcl, modifiedMs, target, length };
+  });
   const links = items.filter(({ target }) => target !== undefined);
   const index = {
     files: items.filter(({ target }) => target === undefined),
     links: links.length > 0 ? links : undefined,
     names: files[0]?.names,
   };
-  const contents = files.flatMap(({ content }) => content === undefined ? [] : [content]);
-  return Buffer.concat([...contents, Buffer.from(`\n${JSON.stringify(index)}`)]);
+  return concatenate([
+    ...contentsOf(files),
+    new TextEncoder().encode(`\n${JSON.stringify(index)}`),
+  ]);
 }
 
 /**

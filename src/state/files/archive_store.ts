@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { isStateError } from "../errors.ts";
@@ -10,6 +9,7 @@ import { nextAncestry } from "./ancestry.ts";
 import {
   encodeManifest,
   generationEntry,
+  hasSameFiles,
   idOf,
   isGenerationEntry,
   isPartEntry,
@@ -78,7 +78,7 @@ export class ArchiveStore {
     this.#intact = this.#intact.difference(damaged);
     const last = this.#manifest;
     const missing = partsOf(packed).difference(this.#intact);
-    const isSame = isDeepStrictEqual(packed.paths, last?.paths ?? new Map());
+    const isSame = hasSameFiles(packed, last);
     const outage = last?.outage === undefined ? "begun" : isSame ? last.outage : "changed";
     const ancestry = options.isManual ? undefined : nextAncestry(last?.ancestry, packed.writer);
     const next: Manifest = { ...packed, ancestry, outage: options.isInOutage ? outage : undefined };

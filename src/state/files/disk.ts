@@ -12,8 +12,8 @@ const URL_OF_PROGRAM = `data:text/javascript,${
     onmessage = ({ data }) => {
       const reply = program.answer(data);
       // An idle thread collects no garbage.
-      for (const buffer of largeBuffers(data.batch.flat())) buffer.transfer(0);
-      postMessage(reply, largeBuffers(reply.values?.flat() ?? []));
+      for (const buffer of largeBuffers(data.batch)) buffer.transfer(0);
+      postMessage(reply, largeBuffers(reply.values ?? []));
     };`,
   )
 }`;
@@ -126,7 +126,7 @@ export class Disk implements Disposable {
     signal.addEventListener("abort", cancel);
     this.#running = { request, reply, position: 0, progressAt: monotonicNow() };
     try {
-      (this.#worker ??= this.#start()).postMessage(request, largeBuffers(request.batch.flat()));
+      (this.#worker ??= this.#start()).postMessage(request, largeBuffers(request.batch));
       return await reply.promise;
     } finally {
       signal.removeEventListener("abort", cancel);
@@ -180,15 +180,22 @@ export class Disks implements Disposable {
 
 /**
  * The file contents among arguments or results that move to the other thread, because a message would copy them twice.
- * So each `content` needs a buffer of its own, which its sender loses. The thread receives the text of this function.
+ * So each large `content` needs a buffer of its own, which its sender loses. The thread receives the text of this function.
  */
 function largeBuffers(values: readonly unknown[]): ArrayBuffer[] {
-  return values.flatMap((value) => {
-    const bytes = (value as { content?: unknown } | undefined)?.content ?? value;
-    return bytes instanceof Uint8Array && bytes.length > 16_384
-      ? [bytes.buffer as ArrayBuffer]
-      : [];
-  });
+  const buffers: ArrayBuffer[] = [];
+  const add = (value: unknown): void => {
+    if (typeof value !== "object") return;
+    const bytes = (value as { content?: unknown } | null)?.content ?? value;
+    if (bytes instanceof Uint8Array && bytes.length > 16_384) {
+      buffers.push(bytes.buffer as ArrayBuffer);
+    }
+  };
+  for (const value of values) {
+    if (Array.isArray(value)) value.forEach(add);
+    else add(value);
+  }
+  return buffers;
 }
 
 function sharedNumber(): Int32Array {

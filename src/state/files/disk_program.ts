@@ -16,7 +16,20 @@ export interface FileStat extends FileDetails {
   createdMs?: number;
   /** A regular file has hard links. */
   hasOtherNames?: true;
+  /** It was examined so long after its last change that any further one changes `changedMs`, also that of a detail. */
+  isSettled?: true;
 }
+
+/** The numbers of a `FileStat`. A call that gets them answers briefly if they still apply, because copying is slow. */
+export type Stamp = (number | undefined)[];
+
+/** `#hasStamp()` has the same order. */
+export function stampOf(stat: FileStat): Stamp {
+  const { dev, ino, size, mode, uid, gid, modifiedMs, changedMs, createdMs } = stat;
+  return [dev, ino, size, mode, uid, gid, modifiedMs, changedMs, createdMs];
+}
+
+export type Examined = FileStat & { names?: string[] };
 
 export interface Attributes extends Pick<FileStat, "uid" | "gid" | "mode" | "modifiedMs"> {
   /** Without this, the file keeps those that it has. */
@@ -68,8 +81,8 @@ export type DiskReply =
 export class DiskProgram {
   readonly #block = new Uint8Array(65_536);
   readonly #native: NativeProgram;
-  /** By inode. Every change of a detail also changes `changedMs`. */
-  readonly #details = new Map<number, { dev: number; changedMs: number; details: FileDetails }>();
+  /** The unused rest of the buffer that the small contents of this request share. */
+  #pool: Uint8Array | undefined;
   /** The directory into which this request has copied last. */
   #copiedInto: string | undefined;
 
@@ -78,13 +91,13 @@ export class DiskProgram {
   }
 
   answer({ call, batch, control }: DiskRequest): DiskReply {
-    this.#copiedInto = undefined;
+    this.#copiedInto = this.#pool = undefined;
     const method = this[call] as (...args: unknown[]) => unknown;
     try {
       const values = batch.map((args, index) => {
         if (Atomics.load(control.cancelled, 0) !== 0) throw new Error("The call was cancelled");
         Atomics.store(control.position, 0, index);
-        return method.call(this, ...args);
+        return method.apply(this, args as unknown as unknown[]);
       });
       return { values };
     } catch (error) {
@@ -105,13 +118,18 @@ export class DiskProgram {
     return this.#ifExists(() => Deno.realPathSync(path));
   }
 
+  /** Follows the links of a path, and examines where they lead. One call, because each save asks. */
+  resolve(path: string): { root: string; stat?: Examined } {
+    const root = this.realPath(path) ?? path;
+    return { root, stat: this.examine(root) };
+  }
+
   /** The directory itself, or the nearest one above it that exists, without links. */
   nearestDirectory(path: string): string {
     const real = this.stat(path)?.isDirectory ? this.realPath(path) : undefined;
     return real ?? this.nearestDirectory(this.#parentOf(path));
   }
 
-  /** One call, because each save asks. */
   mountPoint(path: string): string {
     let [point, dev] = ["/", undefined as number | undefined];
     for (let directory = this.nearestDirectory(path);; directory = this.#parentOf(directory)) {
@@ -132,11 +150,13 @@ export class DiskProgram {
   }
 
   /** Does not follow a symbolic link. */
-  examine(path: string): FileStat & { names?: string[] } | undefined {
+  examine(path: string): Examined | undefined {
     for (let attempt = 1;; attempt++) {
       const stat = this.lstat(path);
       if (stat === undefined) return undefined;
-      const details = this.#detailsOf(path, stat);
+      // A recent file can change again within the same tick of the file system's clock, which may be a second.
+      if (stat.ino && Date.now() - (stat.changedMs ?? Infinity) > 2000) stat.isSettled = true;
+      const details = this.#native.details(path, stat);
       if (details === undefined && attempt < 100) continue;
       if (details === undefined) throw new Error(`${path} is replaced faster than it can be read`);
       if (!stat.isDirectory) return Object.assign(stat, details);
@@ -144,6 +164,11 @@ export class DiskProgram {
       const omitted = invalid && { omitted: `a file whose name is not UTF-8, ${invalid}` };
       return { ...stat, ...details, ...omitted, names };
     }
+  }
+
+  /** Like `examine()`, but true if the file still has this stamp, which must be that of a settled one. */
+  examineAgain(path: string, stamp?: Stamp): Examined | true | undefined {
+    return stamp !== undefined && this.findChange(path, stamp) === undefined || this.examine(path);
   }
 
   supportsAcls(path: string): boolean {
@@ -173,13 +198,23 @@ export class DiskProgram {
       const stat = this.#statOf(file.statSync());
       if (uid !== undefined && stat.uid !== uid || stat.size > maxBytes) return { stat };
       // Timestamps are too coarse to show a write during the read.
-      const content = new Uint8Array(stat.size);
+      const content = this.#allocate(stat.size);
       return this.#fill(file, content) && this.#startsWith(file, content)
         ? { stat, content }
         : { stat };
     } finally {
       file.close();
     }
+  }
+
+  /** Like `readStable()`, but returns only the content if the file still has this stamp. */
+  readAgain(
+    path: string,
+    limits: ReadLimits,
+    stamp?: Stamp,
+  ): Uint8Array | { stat: FileStat; content?: Uint8Array } | undefined {
+    const read = this.readStable(path, limits);
+    return stamp && read?.content && this.#hasStamp(read.stat, stamp) ? read.content : read;
   }
 
   /**
@@ -215,18 +250,10 @@ export class DiskProgram {
     return [...inPlace.map((one) => ({ ...one, statAfter: this.lstat(one.path) })), ...others];
   }
 
-  /**
-   * Undefined if the file is still like this, so that little is copied between threads. Deno rounds `changedMs` to
-   * seconds, so it is not enough.
-   */
-  findChange(
-    path: string,
-    ...[ino, size, modifiedMs, changedMs]: (number | undefined)[]
-  ): { stat?: FileStat } | undefined {
+  /** Undefined if the file still has this stamp. */
+  findChange(path: string, stamp: Stamp): { stat?: FileStat } | undefined {
     const stat = this.lstat(path);
-    const isSame = stat !== undefined && stat.ino === ino && stat.size === size &&
-      stat.modifiedMs === modifiedMs && stat.changedMs === changedMs;
-    return isSame ? undefined : { stat };
+    return stat && this.#hasStamp(stat, stamp) ? undefined : { stat };
   }
 
   /** Creates a file, or a directory if there is no content. Fails if the name exists, also as a symbolic link. */
@@ -239,6 +266,26 @@ export class DiskProgram {
     } finally {
       file.close();
     }
+  }
+
+  /** Gives a file a new content at once, by way of a draft. */
+  replace(
+    path: string,
+    { content, draft, isDurable }: { content: Uint8Array; draft: string; isDurable: boolean },
+  ): void {
+    try {
+      this.create(draft, { content });
+      if (isDurable) this.sync(draft);
+      this.rename(draft, path);
+    } catch (error) {
+      try {
+        this.remove(draft);
+      } catch {
+        // The draft may not exist. The first error is the one to report.
+      }
+      throw error;
+    }
+    if (isDurable) this.sync(this.#parentOf(path));
   }
 
   createLink(path: string, target: string): void {
@@ -336,24 +383,25 @@ export class DiskProgram {
     Deno.renameSync(path, `${path}.${crypto.randomUUID().slice(0, 8)}`);
   }
 
-  /** Undefined if the file was replaced meanwhile. */
-  #detailsOf(path: string, stat: FileStat): FileDetails | undefined {
-    const { dev, ino, changedMs = Infinity } = stat;
-    const known = this.#details.get(ino);
-    if (known?.changedMs === changedMs && known.dev === dev) return known.details;
-    // A recent file can change again within the same tick of the file system's clock, which may be a second.
-    const isSettled = Date.now() - changedMs > 2000;
-    const details = this.#native.details(path, stat);
-    // Forgets deleted files. A save has at most 20,000.
-    if (this.#details.size > 40_000) this.#details.clear();
-    if (details && isSettled && ino) this.#details.set(ino, { dev, changedMs, details });
-    return details;
+  /** Deno rounds `changedMs` to seconds, so it is not enough. */
+  #hasStamp(stat: FileStat, stamp: Stamp): boolean {
+    return stat.dev === stamp[0] && stat.ino === stamp[1] && stat.size === stamp[2] &&
+      stat.mode === stamp[3] && stat.uid === stamp[4] && stat.gid === stamp[5] &&
+      stat.modifiedMs === stamp[6] && stat.changedMs === stamp[7] && stat.createdMs === stamp[8];
+  }
+
+  /** A buffer costs both threads more than a few bytes in it. The result is aligned for `#startsWith()`. */
+  #allocate(length: number): Uint8Array {
+    if (length > 1024) return new Uint8Array(length);
+    const pool = this.#pool && this.#pool.length >= length ? this.#pool : new Uint8Array(8192);
+    this.#pool = pool.subarray(length + 3 & ~3);
+    return pool.subarray(0, length);
   }
 
   /** Returns false if the file ends first. */
   #fill(file: Deno.FsFile, buffer: Uint8Array): boolean {
     for (let length = 0; length < buffer.length;) {
-      const count = file.readSync(buffer.subarray(length));
+      const count = file.readSync(length === 0 ? buffer : buffer.subarray(length));
       if (count === null) return false;
       length += count;
     }
@@ -367,7 +415,7 @@ export class DiskProgram {
       if (!this.#fill(file, block)) return false;
       const words = block.length >> 2;
       const one = new Int32Array(block.buffer, 0, words);
-      const other = new Int32Array(content.buffer, start, words);
+      const other = new Int32Array(content.buffer, content.byteOffset + start, words);
       for (let at = 0; at < words; at++) if (one[at] !== other[at]) return false;
       for (let at = 4 * words; at < block.length; at++) {
         if (block[at] !== content[start + at]) return false;

@@ -57,6 +57,7 @@ export class FileHistory {
   noteStat(path: string, stat: FileStat | undefined): void {
     if (stat === undefined) return void this.#files.delete(path);
     const known = this.#files.get(path);
+    if (known?.stat === stat) return;
     if (known === undefined || !isSameFile(known.stat, stat)) {
       const isOfFirstScan = !this.#hasScanned;
       return void this.#files.set(path, { stat, changedAt: monotonicNow(), isOfFirstScan });
@@ -78,12 +79,9 @@ export class FileHistory {
     const known = this.#files.get(path)!;
     if (content === undefined) return noteOverwrite(known);
     const before = known.checksum ?? { length: 0, crc: 0 };
-    const start = extend(0, content.subarray(0, before.length));
+    const start = extend(0, content, 0, before.length);
     if (content.length < before.length || start !== before.crc) noteOverwrite(known);
-    known.checksum = {
-      length: content.length,
-      crc: extend(start, content.subarray(before.length)),
-    };
+    known.checksum = { length: content.length, crc: extend(start, content, before.length) };
   }
 
   /** Gives a file of the first scan a past: the next read shows whether it was only appended to since. */
@@ -118,6 +116,7 @@ function noteOverwrite(known: KnownFile): void {
 }
 
 /** zlib can answer an empty buffer with 0. */
-function extend(crc: number, bytes: Uint8Array): number {
-  return bytes.length === 0 ? crc : crc32(bytes, crc);
+function extend(crc: number, bytes: Uint8Array, start = 0, end = bytes.length): number {
+  if (start >= Math.min(end, bytes.length)) return crc;
+  return crc32(start === 0 && end >= bytes.length ? bytes : bytes.subarray(start, end), crc);
 }

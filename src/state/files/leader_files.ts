@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import { AnySignal } from "../../base/async/any_signal.ts";
 import { sleep } from "../../base/async/delay.ts";
@@ -10,11 +9,11 @@ import { discard } from "../../base/bytes.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { StateError } from "../errors.ts";
 import type { LeaderState, RecoveryOutcome } from "../service/leader_state.ts";
-import { MANIFEST_ENTRY, MAX_FILES, partsOf } from "./archive.ts";
+import { hasSameFiles, MANIFEST_ENTRY, MAX_FILES, partsOf } from "./archive.ts";
 import { readSavedFiles } from "./archive_reader.ts";
 import { ArchiveStore, type Entries } from "./archive_store.ts";
 import type { UnsavedFiles } from "./handover.ts";
-import { fingerprint, type LocalFile } from "./local_files.ts";
+import { allOf, areAlike, type LocalFile } from "./local_files.ts";
 import { LostPathError, writeRecords } from "./local_path.ts";
 import { Omissions } from "./omissions.ts";
 import { maxFileBytes, Packer } from "./packer.ts";
@@ -245,7 +244,7 @@ export class LeaderFiles implements AsyncDisposable {
         const files = await path.scanForSave({ isSaved, signal }).catch((error) => {
           if (!(error instanceof LostPathError)) throw error;
         });
-        if (files?.length && fingerprint(files) !== fingerprint(this.#saved.get(path.name) ?? [])) {
+        if (files?.length && !areAlike(files, this.#saved.get(path.name) ?? [])) {
           return true;
         }
       }
@@ -275,9 +274,7 @@ export class LeaderFiles implements AsyncDisposable {
         await path.rememberUnsaved(manifest, { signal });
       }
       const { packed } = await this.#read(started, signal);
-      return isDeepStrictEqual(packed.manifest.paths, manifest?.paths ?? new Map())
-        ? "none"
-        : "unsaved";
+      return hasSameFiles(packed.manifest, manifest) ? "none" : "unsaved";
     }, { act: "Reading the files", timeoutMs: MARK_LIMIT_MS })
       .catch((error) => error instanceof LostPathError ? "lost-path" : "unsaved");
   }
@@ -451,7 +448,7 @@ export class LeaderFiles implements AsyncDisposable {
       for (const path of this.#options.paths) path.remember({ stateId });
     }
     const { count = 0, bytes = 0 } = manifest;
-    const all = [...found.values()].flat();
+    const all = allOf(found);
     const omitted = this.#omissions.note(all, this.#packer.namesError);
     const share = Math.max(
       bytes / maxFileBytes(this.#options.maxTotalBytes),

@@ -5,7 +5,7 @@ import { decodeAcl } from "./acl.ts";
 import { MAX_BYTES, MAX_FILES, type SavedFile } from "./archive.ts";
 import { contains } from "./options.ts";
 import type { Disk } from "./disk.ts";
-import type { DiskProgram, FileStat } from "./disk_program.ts";
+import { type DiskProgram, type Examined, type FileStat, stampOf } from "./disk_program.ts";
 
 /** A file, directory or anything else on this host. */
 export interface LocalFile {
@@ -34,15 +34,19 @@ const READ_PAUSE_MS = 20;
 export async function realRoot(path: string, options: FileOptions): Promise<string> {
   // First, because it detects loops.
   const real = await options.disk.call("realPath", [path], options) ?? path;
+  await refuseLinksOfOwner(path, options);
+  return real;
+}
+
+async function refuseLinksOfOwner(path: string, options: FileOptions): Promise<void> {
   const { owner } = options;
-  if (owner === undefined) return real;
+  if (owner === undefined) return;
   for await (const link of linksOn(path, options)) {
     if (link.uid !== owner.uid) continue;
     throw new Error(
       `${link.path} is a symbolic link of ${owner.name}, which masterd does not follow`,
     );
   }
-  return real;
 }
 
 /** Throws if the way to a path has a link below another saved path: a save decides where that link leads. */
@@ -88,24 +92,66 @@ async function* linksOn(
 
 /** Lists a path and everything below it by name, so that a directory precedes its contents. */
 export async function scan(root: string, options: DiskOptions): Promise<LocalFile[]> {
-  const files: LocalFile[] = [];
-  const names = [""];
-  for (let done = 0; done < names.length;) {
-    const paths = names.slice(done).map((
-      name,
-    ): [string] => [name === "" ? root : `${root}/${name}`]);
-    for (const [index, stat] of (await options.disk.each("examine", paths, options)).entries()) {
-      const name = names[done++]!;
-      if (stat === undefined) continue;
-      files.push({ name, path: paths[index]![0], stat });
-      for (const child of stat.names ?? []) {
-        if (isOfHost(child)) continue;
-        names.push(name === "" ? child : `${name}/${child}`);
-        if (names.length > MAX_FILES) throw new Error(`${root} has more than ${MAX_FILES} files`);
-      }
+  const stat = await options.disk.call("examine", [root], options);
+  return await scanBelow({ root, stat }, new Map(), options);
+}
+
+/** Like `scan()` of `realRoot()`. Unchanged files keep their objects from an `earlier` result. */
+export async function scanConfigured(
+  path: string,
+  earlier: readonly LocalFile[],
+  options: FileOptions,
+): Promise<LocalFile[]> {
+  const resolved = await options.disk.call("resolve", [path], options);
+  await refuseLinksOfOwner(path, options);
+  const known = new Map<string, LocalFile>();
+  if (earlier[0]?.path === resolved.root) {
+    for (const file of earlier) {
+      known.set(file.name, file);
     }
   }
+  return await scanBelow(resolved, known, options);
+}
+
+async function scanBelow(
+  { root, stat }: { root: string; stat?: Examined },
+  known: ReadonlyMap<string, LocalFile>,
+  options: DiskOptions,
+): Promise<LocalFile[]> {
+  const files: LocalFile[] = [];
+  const names = [""];
+  const add = (file: LocalFile & { stat: Examined }): void => {
+    files.push(file);
+    if (file.stat.names === undefined) return;
+    for (const child of file.stat.names) {
+      if (isOfHost(child)) continue;
+      names.push(file.name === "" ? child : `${file.name}/${child}`);
+      if (names.length > MAX_FILES) throw new Error(`${root} has more than ${MAX_FILES} files`);
+    }
+  };
+  if (stat !== undefined) add({ name: "", path: root, stat });
+  for (let done = 1; done < names.length;) {
+    const level = names.slice(done);
+    done = names.length;
+    const calls = level.map((name): Parameters<DiskProgram["examineAgain"]> => {
+      const file = known.get(name);
+      if (file === undefined) return [`${root}/${name}`];
+      return file.stat.isSettled && !file.stat.isDirectory
+        ? [file.path, stampOf(file.stat)]
+        : [file.path];
+    });
+    (await options.disk.each("examineAgain", calls, options)).forEach((stat, index) => {
+      const name = level[index]!;
+      if (stat === true) files.push(known.get(name)!);
+      else if (stat !== undefined) add({ name, path: calls[index]![0], stat });
+    });
+  }
   return files.sort((one, other) => one.name < other.name ? -1 : 1);
+}
+
+/** The files of all configured paths. `flat()` is much slower. */
+export function allOf(found: ReadonlyMap<string, readonly LocalFile[]>): LocalFile[] {
+  return ([] as LocalFile[]).concat(...found.values());
 }
 
 /** The root of a volume contains `lost+found`, which only root can read. The identity of a host must stay there. */
@@ -129,6 +175,14 @@ export function fingerprint(files: readonly LocalFile[]): string {
   return files.map(({ name, stat: { ino, size, mode, uid, gid, modifiedMs, changedMs } }) =>
     `${name}\0${ino} ${size} ${mode} ${uid} ${gid} ${modifiedMs} ${changedMs}`
   ).join("\0");
+}
+
+/** Whether both lists have the same `fingerprint()`, which takes longer to make. */
+export function areAlike(files: readonly LocalFile[], others: readonly LocalFile[]): boolean {
+  return files.length === others.length &&
+    files.every((file, index) =>
+      file === others[index] || fingerprint([file]) === fingerprint([others[index]!])
+    );
 }
 
 /**
@@ -165,11 +219,15 @@ export async function readFiles(
         throw new Error(`${file.path} does not belong to ${owner.name}; run chown on it`);
       }
       if (content === undefined) return true;
-      read.set(file, { ...attributesOf(file, stat), modifiedMs: stat.modifiedMs, content });
+      const saved = attributesOf(file, stat);
+      saved.modifiedMs = stat.modifiedMs;
+      saved.content = content;
+      read.set(file, saved);
       return false;
     });
   }
-  return files.flatMap((file) => file.stat.isFile ? read.get(file) ?? [] : attributesOf(file));
+  return files.map((file) => file.stat.isFile ? read.get(file) : attributesOf(file))
+    .filter((file) => file !== undefined);
 }
 
 /** The details come from the scan, and the rest from the open file, if there is one. */

@@ -1,5 +1,6 @@
 import { Buffer } from "node:buffer";
 import { abortable } from "../../base/async/abortable.ts";
+import { monotonicNow } from "../../base/clock.ts";
 import { contains, type FilesConfiguration } from "./options.ts";
 import type { Logger } from "../../base/log/logger.ts";
 import { isRolledBack, positionOf } from "./ancestry.ts";
@@ -14,8 +15,7 @@ import {
   fingerprint,
   type LocalFile,
   measure,
-  realRoot,
-  scan,
+  scanConfigured,
 } from "./local_files.ts";
 import { equalNames } from "./restore.ts";
 import {
@@ -33,6 +33,9 @@ interface LocalPathOptions extends Pick<FileOptions, "owner"> {
   disks: Disks;
   logger: Logger;
 }
+
+/** How often a leader looks for what other masters on this host have changed in the record. */
+const READ_RECORD_MS = 5000;
 
 /** A configured path has disappeared. Its last save is the best copy. */
 export class LostPathError extends Error {
@@ -87,6 +90,8 @@ export class LocalPath {
   #isLeftBehind = false;
   /** The path as the command had it last. */
   #seen: { directory?: string; count: number; bytes: number; isLost?: boolean } | undefined;
+  #lastScan: { files: readonly LocalFile[]; mountPoint: string } | undefined;
+  #recordReadAt = -Infinity;
 
   constructor(
     { name, path, backupDir }: { name: string; path: string; backupDir: string },
@@ -112,10 +117,17 @@ export class LocalPath {
   /** @throws {LostPathError} if its volume is not mounted */
   async scan({ signal }: { signal: AbortSignal }): Promise<LocalFile[]> {
     const options = this.#fileOptions(signal);
-    const files = await scan(await realRoot(this.path, options), options);
-    const now = await options.disk.call("mountPoint", [this.path], options);
+    const last = this.#lastScan;
+    const files = await scanConfigured(this.path, last?.files ?? [], options);
+    // After the scan, because the volume may vanish during it.
+    const now = last && areOnSameVolumes(files, last.files)
+      ? last.mountPoint
+      : await options.disk.call("mountPoint", [this.path], options);
+    this.#lastScan = { files, mountPoint: now };
     const { mountPoint = now } = this.record;
     if (mountPoint === now || !contains(now, mountPoint)) return files;
+    // The next save must notice if the operator follows this advice.
+    this.#recordReadAt = -Infinity;
     throw new LostPathError(
       `${mountPoint} is not mounted; if that is intended, delete ${this.recordFile.path}`,
     );
@@ -131,6 +143,8 @@ export class LocalPath {
     const directory = directoryId(await options.disk.call("stat", [this.path], options));
     this.remember({ unsavedEpoch: undefined, ...record, mountPoint, atStop: undefined });
     this.#isLeftBehind = false;
+    this.#lastScan = undefined;
+    this.#recordReadAt = -Infinity;
     this.#seen = { ...size, directory };
   }
 
@@ -140,8 +154,10 @@ export class LocalPath {
    * @throws {LostPathError}
    */
   async scanForSave(options: { isSaved: boolean; signal: AbortSignal }): Promise<LocalFile[]> {
+    const isDue = monotonicNow() - this.#recordReadAt >= READ_RECORD_MS;
+    if (isDue) this.#recordReadAt = monotonicNow();
     // For the next save: this one must not wait for the log disk.
-    void this.recordFile.sync();
+    void (isDue ? this.recordFile.sync() : this.recordFile.flush());
     const files = await this.scan(options);
     const seen = this.#seen!;
     const now = { ...measure(files), directory: directoryId(files[0]?.stat) };
@@ -297,6 +313,14 @@ export async function wouldLoseContent(
 ): Promise<boolean> {
   const filled = files.filter(({ stat }) => stat.isFile && stat.size > 0);
   return (await equalNames(filled, saved, options)).size < filled.length;
+}
+
+/** Whether two scans have found the same paths on the same devices. */
+function areOnSameVolumes(files: readonly LocalFile[], others: readonly LocalFile[]): boolean {
+  return files.length > 0 && files.length === others.length &&
+    files.every(({ path, stat }, index) =>
+      path === others[index]!.path && stat.dev === others[index]!.stat.dev
+    );
 }
 
 /** Inode numbers alone are reused immediately. */

@@ -15,8 +15,9 @@ import {
 } from "./archive.ts";
 import { WATCH_MS } from "./file_history.ts";
 import {
+  allOf,
+  areAlike,
   type FileOptions,
-  fingerprint,
   isSavedLink,
   type LocalFile,
   measure,
@@ -44,6 +45,8 @@ interface PackOptions extends FileOptions {
 }
 
 interface Archive {
+  /** As they were scanned. */
+  files: readonly LocalFile[];
   parts: readonly string[];
   length: number;
   /** Number and size of its regular files. */
@@ -76,7 +79,7 @@ export function maxFileBytes(maxTotalBytes = Infinity): number {
 export class Packer {
   readonly #maxBytes: number;
   readonly #names: NameCache | undefined;
-  /** The archives of the last save, by path and fingerprint. */
+  /** The archives of the last save, by path, first file and versions. */
   #archives = new Map<string, Archive>();
   #previous = new Map<string, { ino: number; size: number }>();
   readonly #growing = new Map<string, { cuts: number[]; grownAt: number }>();
@@ -96,7 +99,7 @@ export class Packer {
     found: ReadonlyMap<string, readonly LocalFile[]>,
     { last, writer, versionOf, namesOf, ...options }: PackOptions,
   ): Promise<Packed> {
-    const all = [...found.values()].flat();
+    const all = allOf(found);
     const scanned = measure(all);
     if (all.length > MAX_FILES) throw new Error(`there are more than ${MAX_FILES}`);
     if (scanned.bytes > this.#maxBytes) throw tooLarge(scanned.bytes);
@@ -121,11 +124,13 @@ export class Packer {
       const groups = groupFiles(files.filter(isSupported), ({ path }) => this.#growing.has(path));
       for (const group of namesOf ? groups.flatMap((group) => splitBy(group, namesOf)) : groups) {
         const versions = versionOf ? group.map(versionOf) : "";
-        const key = `${path}\0${this.#names?.version}\0${fingerprint(group)}\0${versions}`;
-        const known = this.#archives.get(key);
-        const archive = known !== undefined && now < known.dueAt ? known : {
+        const key = `${path}\0${this.#names?.version}\0${group[0]!.name}\0${versions}`;
+        const stored = this.#archives.get(key);
+        const known = stored && areAlike(group, stored.files) ? stored : undefined;
+        const archive = known !== undefined && now < known.dueAt ? { ...known, files: group } : {
           ...await this.#read(group, parts, { ...options, path }),
           ...scheduleAfter(known, now),
+          files: group,
         };
         if ((length += archive.length) > MAX_ARCHIVE_BYTES) throw tooLarge(length);
         size.count += archive.count;
@@ -154,8 +159,11 @@ export class Packer {
 
   #noteGrowth(files: readonly LocalFile[]): void {
     const now = monotonicNow();
-    for (const { path, stat: { ino, size } } of files) {
-      const before = this.#previous.get(path);
+    const previous = this.#previous;
+    this.#previous = new Map();
+    for (const { path, stat, stat: { ino, size } } of files) {
+      this.#previous.set(path, stat);
+      const before = previous.get(path);
       if (before?.ino !== ino || size <= before.size) continue;
       const known = this.#growing.get(path);
       if (known === undefined && this.#growing.size >= MAX_GROWING_FILES) continue;
@@ -165,7 +173,6 @@ export class Packer {
       if (size - (cuts.at(-1) ?? start) >= MIN_PART_BYTES) cuts.push(size);
       this.#growing.set(path, { cuts, grownAt: now });
     }
-    this.#previous = new Map(files.map(({ path, stat: { ino, size } }) => [path, { ino, size }]));
     for (const [path, { grownAt }] of this.#growing) {
       if (!this.#previous.has(path) || now - grownAt > GROWING_FOR_MS) this.#growing.delete(path);
     }
@@ -176,7 +183,7 @@ export class Packer {
     files: readonly LocalFile[],
     contents: Map<string, Uint8Array>,
     options: FileOptions & Pick<PackOptions, "read"> & { path: string },
-  ): Promise<Omit<Archive, "seenAt" | "dueAt">> {
+  ): Promise<Omit<Archive, "files" | "seenAt" | "dueAt">> {
     const read = await (options.read?.(files) ?? readFiles(files, options));
     const names = read[0]?.names ?? await this.#names?.namesOf(read, options);
     if (names !== undefined) { for (const file of read) file.names = names; }

@@ -151,7 +151,7 @@ export class RecordFile {
     if (changes === undefined) return;
     const record = { ...this.record, owner: this.#owner ?? this.#stored?.owner };
     const directory = dirname(this.path);
-    await this.#disk.call("createPrivateDirectories", [directory], UNLIMITED);
+    if (!found) await this.#disk.call("createPrivateDirectories", [directory], UNLIMITED);
     if (found?.path !== this.path) {
       // The former host with this name may return with another one.
       const other = (await this.#read(this.path))?.owner;
@@ -174,16 +174,7 @@ export class RecordFile {
     const content = new TextEncoder().encode(JSON.stringify(record));
     // A power loss must neither hide a loss of changes, nor bring back one that a save has averted.
     const isDurable = [record, this.#stored].some((one) => one?.unsavedEpoch ?? one?.leftBehindIn);
-    try {
-      await this.#disk.call("create", [draft, { content }], UNLIMITED);
-      if (isDurable) await this.#disk.call("sync", [draft], UNLIMITED);
-      await this.#disk.call("rename", [draft, this.path], UNLIMITED);
-      if (isDurable) await this.#disk.call("sync", [dirname(this.path)], UNLIMITED);
-    } catch (error) {
-      // The draft may not exist. The first error is the one to report.
-      await this.#disk.call("remove", [draft], UNLIMITED).catch(() => {});
-      throw error;
-    }
+    await this.#disk.call("replace", [this.path, { content, draft, isDurable }], UNLIMITED);
   }
 
   async #find(): Promise<{ path: string; record: PathRecord } | undefined> {

@@ -5,18 +5,18 @@
  * @module
  */
 import { basename, dirname } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { delay } from "../../base/async/delay.ts";
 import { discard } from "../../base/bytes.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { type Manifest, MAX_BYTES, type SavedFile } from "./archive.ts";
+import { hasSameFiles, type Manifest, MAX_BYTES, type SavedFile } from "./archive.ts";
 import { isRefused, type Moment, readMoment, select } from "./common_moment.ts";
-import type { FileStat, Reading } from "./disk_program.ts";
+import { type FileStat, type Reading, stampOf } from "./disk_program.ts";
 import { FileHistory, isSameFile } from "./file_history.ts";
 import { hasShrunk } from "./generations.ts";
 import { HeldFiles } from "./held_files.ts";
 import { withJournals } from "./journals.ts";
 import {
+  allOf,
   attributesOf,
   type FileOptions,
   isOfHost,
@@ -44,6 +44,9 @@ interface ReadOptions {
   isFinal: boolean;
   signal: AbortSignal;
 }
+
+/** `isFirst`: the file had never been read. `isTorn`: it was overwritten during the read. */
+type NotedReading = Reading & { isFirst?: boolean; isTorn?: boolean };
 
 /** The files of one save. */
 export interface Snapshot {
@@ -157,12 +160,10 @@ export class SteadyReader {
     const { packed, unproven, torn } = await this.#pack(found, { ...options, readings });
     const snapshot = { packed, found, scannedAt };
     if (torn !== undefined) return { kind: "restless", path: torn, snapshot };
-    if (isDeepStrictEqual(packed.manifest.paths, options.last?.paths)) {
+    if (options.last && hasSameFiles(packed.manifest, options.last)) {
       return { kind: "steady", snapshot };
     }
-    const rest = [...found.values()].flat().filter(({ path }) =>
-      !readings.has(path) && !listed.has(path)
-    );
+    const rest = allOf(found).filter(({ path }) => !readings.has(path) && !listed.has(path));
     // The check of all files costs nearly as much as the scan, and is futile if another attempt must follow.
     if (inPlace.size === 0 && packed.parts.size > 0 && mayAbandon()) {
       const directories = rest.filter(({ stat }) => stat.isDirectory);
@@ -185,7 +186,7 @@ export class SteadyReader {
       const isSaved = last?.paths.has(path.name) ?? false;
       found.set(path.name, await path.scanForSave({ isSaved, signal }));
     }
-    this.#history.noteScan([...found.values()].flat());
+    this.#history.noteScan(allOf(found));
     return found;
   }
 
@@ -193,7 +194,7 @@ export class SteadyReader {
   async #awaitMoment(found: Found, deadline: number, { signal }: ReadOptions): Promise<Moment> {
     const { disk, owner, paths } = this.#options;
     const history = this.#history;
-    const all = [...found.values()].flat();
+    const all = allOf(found);
     const { inPlace } = history;
     // The packer refuses too much.
     if (inPlace.size === 0 || measure(all).bytes > MAX_BYTES) {
@@ -233,9 +234,10 @@ export class SteadyReader {
     let torn: string | undefined;
     const readContents = async (paths: readonly string[]) => {
       const unread = paths.filter((path) => !readings?.has(path));
-      const read = new Map((await this.#readEach(unread, signal)).map((one) => [one.path, one]));
+      const read = (await this.#readEach(unread, signal)).values();
       return paths.map((path) => {
-        const { stat, content, isFirst, isTorn } = { ...readings?.get(path), ...read.get(path) };
+        const { stat, content, isFirst, isTorn }: NotedReading = readings?.get(path) ??
+          read.next().value!;
         if (isFirst) unproven.add(path);
         if (isTorn) torn = path;
         return stat && !isTorn ? { stat, content } : undefined;
@@ -260,17 +262,26 @@ export class SteadyReader {
   async #readEach(
     paths: readonly string[],
     signal: AbortSignal,
-  ): Promise<(Reading & { isFirst?: boolean; isTorn?: boolean })[]> {
+  ): Promise<NotedReading[]> {
     const { disk, owner } = this.#options;
     const limits = { uid: owner?.uid, maxBytes: MAX_BYTES };
-    const results = await disk.each("readStable", paths.map((path) => [path, limits]), { signal });
+    const known = paths.map((path) => this.#history.get(path)?.stat);
+    const results = await disk.each(
+      "readAgain",
+      paths.map((path, index) => [path, limits, known[index] && stampOf(known[index])]),
+      { signal },
+    );
     return paths.map((path, index) => {
-      const result = results[index];
+      const answer = results[index];
+      const result = answer instanceof Uint8Array
+        ? { stat: known[index]!, content: answer }
+        : answer;
       if (result === undefined || isRefused(result.stat, limits)) return { path, ...result };
-      this.#history.noteStat(path, result.stat);
+      const { stat, content } = result;
+      this.#history.noteStat(path, stat);
       const isFirst = this.#history.get(path)!.checksum === undefined;
       this.#history.noteRead(path, result);
-      return { path, ...result, isFirst, isTorn: result.content === undefined };
+      return { path, stat, content, isFirst, isTorn: content === undefined };
     });
   }
 
@@ -280,7 +291,7 @@ export class SteadyReader {
   ): Promise<({ stat?: FileStat } | undefined)[]> {
     return this.#options.disk.each(
       "findChange",
-      files.map(({ path, stat }) => [path, stat.ino, stat.size, stat.modifiedMs, stat.changedMs]),
+      files.map(({ path, stat }) => [path, stampOf(stat)]),
       { signal },
     );
   }
@@ -293,7 +304,8 @@ export class SteadyReader {
     const changes = await this.#findChanges(files, signal);
     const suspects: string[] = [];
     const result = { changed: [] as LocalFile[], grown: [] as LocalFile[] };
-    for (const [index, file] of files.entries()) {
+    for (let index = 0; index < files.length; index++) {
+      const file = files[index]!;
       const { path, stat } = file;
       const change = changes[index];
       if (change !== undefined) this.#history.noteStat(path, change.stat);

@@ -15,7 +15,7 @@ function beforeCalls({ disks: { data } }: Hosts, act: (call: DiskCall, path: str
   const each = data.each.bind(data);
   data.each = async (call, all, options) => {
     if (call === "readTogether") await act(call, all[0]![0]);
-    if (call !== "readStable") return await each(call, all, options);
+    if (call !== "readAgain") return await each(call, all, options);
     const results = [];
     for (const args of all) {
       await act(call, args[0]);
