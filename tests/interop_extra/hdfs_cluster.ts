@@ -52,10 +52,8 @@ export class HdfsCluster implements AsyncDisposable {
   /** Sends a command, and waits until it is executed. */
   async order(words: string): Promise<void> {
     const from = this.#process.lines.length;
-    const done = this.#process.waitForLine(/^(ok|failed) /, {
-      from,
-      limitMs: 60_000,
-    });
+    // On a busy machine, the cluster needs minutes to create thousands of files.
+    const done = this.#process.waitForLine(/^(ok|failed) /, { from, limitMs: 240_000 });
     await this.#process.writeLine(words);
     const { text } = await done;
     if (text !== `ok ${words}`) throw new Error(text);

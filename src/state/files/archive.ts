@@ -143,6 +143,8 @@ export function generationEntry(manifest: Manifest): string {
 
 /** The name of the entry for this part. */
 export async function partEntry(part: Uint8Array<ArrayBuffer>): Promise<string> {
+  // Waking another thread costs more than hashing a small part.
+  if (part.length <= 32_768) return `${MANIFEST_ENTRY}.${sha256(part).slice(0, 32)}`;
   const digest = Buffer.from(await crypto.subtle.digest("SHA-256", part));
   return `${MANIFEST_ENTRY}.${digest.toString("hex", 0, 16)}`;
 }

@@ -136,7 +136,7 @@ export class ArchiveStore {
     if (this.#isClosed) throw new Error("The save was abandoned");
     const write: Promise<unknown> = content === "delete"
       ? this.#state.delete(name, {})
-      : this.#state.put(name, ReadableStream.from([content]), {});
+      : this.#state.put(name, asOnePiece(content), {});
     this.#writes.add(write);
     await write.finally(() => this.#writes.delete(write));
   }
@@ -226,4 +226,9 @@ export class ArchiveStore {
     }
     return unused.length > 0;
   }
+}
+
+/** A web stream costs more than a small write. */
+async function* asOnePiece(content: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
+  yield content;
 }

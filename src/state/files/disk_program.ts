@@ -1,4 +1,4 @@
-import { type Acls, type FileDetails, NativeProgram } from "./native_program.ts";
+import { type Acls, type FileDetails, NativeProgram, type Stamp } from "./native_program.ts";
 
 /** Fewer fields than `Deno.FileInfo`, because each one is copied between threads. Only `examine` adds the details. */
 export interface FileStat extends FileDetails {
@@ -20,10 +20,7 @@ export interface FileStat extends FileDetails {
   isSettled?: true;
 }
 
-/** The numbers of a `FileStat`. A call that gets them answers briefly if they still apply, because copying is slow. */
-export type Stamp = (number | undefined)[];
-
-/** `#hasStamp()` has the same order. */
+/** A call that gets a stamp answers briefly if the file still has it, because copying between threads is slow. */
 export function stampOf(stat: FileStat): Stamp {
   const { dev, ino, size, mode, uid, gid, modifiedMs, changedMs, createdMs } = stat;
   return [dev, ino, size, mode, uid, gid, modifiedMs, changedMs, createdMs];
@@ -82,7 +79,7 @@ export class DiskProgram {
   readonly #block = new Uint8Array(65_536);
   readonly #native: NativeProgram;
   /** The unused rest of the buffer that the small contents of this request share. */
-  #pool: Uint8Array | undefined;
+  #pool: Uint8Array<ArrayBuffer> | undefined;
   /** The directory into which this request has copied last. */
   #copiedInto: string | undefined;
 
@@ -168,7 +165,7 @@ export class DiskProgram {
 
   /** Like `examine()`, but true if the file still has this stamp, which must be that of a settled one. */
   examineAgain(path: string, stamp?: Stamp): Examined | true | undefined {
-    return stamp !== undefined && this.findChange(path, stamp) === undefined || this.examine(path);
+    return stamp !== undefined && this.#native.hasStamp(path, stamp) || this.examine(path);
   }
 
   supportsAcls(path: string): boolean {
@@ -207,14 +204,18 @@ export class DiskProgram {
     }
   }
 
-  /** Like `readStable()`, but returns only the content if the file still has this stamp. */
+  /** Like `readStable()`, but may return only the content if the file still has this stamp. */
   readAgain(
     path: string,
     limits: ReadLimits,
     stamp?: Stamp,
   ): Uint8Array | { stat: FileStat; content?: Uint8Array } | undefined {
-    const read = this.readStable(path, limits);
-    return stamp && read?.content && this.#hasStamp(read.stat, stamp) ? read.content : read;
+    const size = stamp?.[2] ?? Infinity;
+    if (stamp && size <= 4096 && stamp[4] === (limits.uid ?? stamp[4])) {
+      const content = this.#allocate(size);
+      if (this.#native.readStamped(path, stamp, content)) return content;
+    }
+    return this.readStable(path, limits);
   }
 
   /**
@@ -252,8 +253,12 @@ export class DiskProgram {
 
   /** Undefined if the file still has this stamp. */
   findChange(path: string, stamp: Stamp): { stat?: FileStat } | undefined {
+    if (this.#native.hasStamp(path, stamp)) return undefined;
     const stat = this.lstat(path);
-    return stat && this.#hasStamp(stat, stamp) ? undefined : { stat };
+    // Deno rounds `changedMs` to seconds, so it is not enough.
+    const isSame = stat !== undefined && stat.ino === stamp[1] && stat.size === stamp[2] &&
+      stat.modifiedMs === stamp[6] && stat.changedMs === stamp[7];
+    return isSame ? undefined : { stat };
   }
 
   /** Creates a file, or a directory if there is no content. Fails if the name exists, also as a symbolic link. */
@@ -268,11 +273,12 @@ export class DiskProgram {
     }
   }
 
-  /** Gives a file a new content at once, by way of a draft. */
+  /** Gives a file a new content at once, by way of a draft. Creates its directory. */
   replace(
     path: string,
     { content, draft, isDurable }: { content: Uint8Array; draft: string; isDurable: boolean },
   ): void {
+    this.createPrivateDirectories(this.#parentOf(path));
     try {
       this.create(draft, { content });
       if (isDurable) this.sync(draft);
@@ -383,15 +389,8 @@ export class DiskProgram {
     Deno.renameSync(path, `${path}.${crypto.randomUUID().slice(0, 8)}`);
   }
 
-  /** Deno rounds `changedMs` to seconds, so it is not enough. */
-  #hasStamp(stat: FileStat, stamp: Stamp): boolean {
-    return stat.dev === stamp[0] && stat.ino === stamp[1] && stat.size === stamp[2] &&
-      stat.mode === stamp[3] && stat.uid === stamp[4] && stat.gid === stamp[5] &&
-      stat.modifiedMs === stamp[6] && stat.changedMs === stamp[7] && stat.createdMs === stamp[8];
-  }
-
   /** A buffer costs both threads more than a few bytes in it. The result is aligned for `#startsWith()`. */
-  #allocate(length: number): Uint8Array {
+  #allocate(length: number): Uint8Array<ArrayBuffer> {
     if (length > 1024) return new Uint8Array(length);
     const pool = this.#pool && this.#pool.length >= length ? this.#pool : new Uint8Array(8192);
     this.#pool = pool.subarray(length + 3 & ~3);

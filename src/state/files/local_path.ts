@@ -123,9 +123,10 @@ export class LocalPath {
     const now = last && areOnSameVolumes(files, last.files)
       ? last.mountPoint
       : await options.disk.call("mountPoint", [this.path], options);
-    this.#lastScan = { files, mountPoint: now };
     const { mountPoint = now } = this.record;
-    if (mountPoint === now || !contains(now, mountPoint)) return files;
+    const isMounted = mountPoint === now || !contains(now, mountPoint);
+    this.#lastScan = isMounted ? { files, mountPoint: now } : undefined;
+    if (isMounted) return files;
     // The next save must notice if the operator follows this advice.
     this.#recordReadAt = -Infinity;
     throw new LostPathError(

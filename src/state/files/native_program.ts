@@ -15,8 +15,22 @@ export interface FileDetails extends Acls {
   hasOwnLabel?: true;
 }
 
+/** What identifies a state of a file. The times are in milliseconds. */
+export type Stamp = readonly [
+  dev: number,
+  ino: number,
+  size: number,
+  mode: number,
+  uid: number,
+  gid: number,
+  modified?: number,
+  changed?: number,
+  created?: number,
+];
+
 /**
- * The calls for files that Deno lacks, or in which it hides bytes that are not UTF-8. None follows a symbolic link.
+ * The calls for files that Deno lacks, in which it hides bytes that are not UTF-8, or which it makes too slowly for
+ * thousands of files. Only `readStamped()` follows a symbolic link.
  * The thread of a `Disk` receives the source text of this class, so the class must not use anything else from this
  * module. It needs the permission `ffi`.
  */
@@ -25,7 +39,9 @@ export class NativeProgram {
   /** The kernel limits an attribute and a list of attributes to this size. */
   readonly #buffer = new Uint8Array(65_536);
   readonly #view = new DataView(this.#buffer.buffer);
-  /** The path of the running `details()`. The kernel knows none that is longer. */
+  readonly #words = new Uint32Array(this.#buffer.buffer);
+  readonly #noPath = new Uint8Array(1);
+  /** The path of the running call. The kernel knows none that is longer. */
   readonly #examined = new Uint8Array(4096);
   readonly #position = new BigInt64Array(1);
   readonly #encoder = new TextEncoder();
@@ -57,6 +73,7 @@ export class NativeProgram {
       lsetxattr: { parameters: ["buffer", "buffer", "buffer", "usize", "i32"], result: "i32" },
       lutimes: { parameters: ["buffer", "buffer"], result: "i32" },
       open: { parameters: ["buffer", "i32"], result: "i32" },
+      pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
       readlink: { parameters: ["buffer", "buffer", "usize"], result: "i32" },
       // It needs glibc 2.28.
       statx: {
@@ -104,8 +121,7 @@ export class NativeProgram {
 
   /** Undefined if the path no longer has this inode. */
   details(path: string, file: { ino: number; isSymlink: boolean }): FileDetails | undefined {
-    const name = this.#examined;
-    name[this.#encoder.encodeInto(path, name).written] = 0;
+    const name = this.#select(path);
     const details = file.isSymlink ? this.#linkDetails(path) : this.#attributeDetails(path);
     const [AT_FDCWD, AT_SYMLINK_NOFOLLOW, STATX_INO] = [-100, 0x100, 0x100];
     const result = this.#libc.statx?.(AT_FDCWD, name, AT_SYMLINK_NOFOLLOW, STATX_INO, this.#buffer);
@@ -118,6 +134,31 @@ export class NativeProgram {
     if (flags & 0x10) details.omitted = "the immutable flag";
     if (flags & 0x20) details.omitted = "the append-only flag";
     return details;
+  }
+
+  /** False also in doubt, and after a failure. */
+  hasStamp(path: string, stamp: Stamp): boolean {
+    const AT_FDCWD = -100;
+    const AT_SYMLINK_NOFOLLOW = 0x100;
+    return this.#matches(AT_FDCWD, this.#select(path), AT_SYMLINK_NOFOLLOW, stamp);
+  }
+
+  /** Fills `content` from a file that has this stamp. True only if a second read gives the same. For up to 64 KiB. */
+  readStamped(path: string, stamp: Stamp, content: Uint8Array<ArrayBuffer>): boolean {
+    const { open, pread, close } = this.#libc;
+    const O_CLOEXEC = 0o2000000;
+    const AT_EMPTY_PATH = 0x1000;
+    const fd = open(this.#select(path), O_CLOEXEC);
+    if (fd < 0) return false;
+    const { length } = content;
+    const again = this.#buffer;
+    const isRead = this.#matches(fd, this.#noPath, AT_EMPTY_PATH, stamp) &&
+      pread(fd, content, BigInt(length), 0n) === length &&
+      pread(fd, again, BigInt(length), 0n) === length;
+    close(fd);
+    if (!isRead) return false;
+    for (let at = 0; at < length; at++) if (content[at] !== again[at]) return false;
+    return true;
   }
 
   supportsAcls(path: string): boolean {
@@ -178,6 +219,35 @@ export class NativeProgram {
     this.#succeeds(length, "read the link", source);
     this.#buffer[length] = 0;
     this.#succeeds(symlink(this.#buffer, this.#cString(path)), "create the link", path);
+  }
+
+  #select(path: string): Uint8Array<ArrayBuffer> {
+    this.#examined[this.#encoder.encodeInto(path, this.#examined).written] = 0;
+    return this.#examined;
+  }
+
+  /** The indexes are those of 32-bit words in a struct statx. */
+  #matches(fd: number, name: Uint8Array<ArrayBuffer>, flags: number, stamp: Stamp): boolean {
+    const STATX_ALL = 0xfff;
+    if (this.#libc.statx?.(fd, name, flags, STATX_ALL, this.#buffer) !== 0) return false;
+    const words = this.#words;
+    const minor = words[35]!;
+    const dev = words[34]! * 0x100 + (minor >>> 8) * 0x100000 + (minor & 0xff);
+    const hasCreated = (words[0]! & 0x800) !== 0;
+    return dev === stamp[0] && this.#long(8) === stamp[1] && this.#long(10) === stamp[2] &&
+      (words[7]! & 0xffff) === stamp[3] && words[5] === stamp[4] && words[6] === stamp[5] &&
+      this.#timeMs(28) === stamp[6] &&
+      // Deno rounds this one to seconds.
+      (this.#long(24) * 1000 === stamp[7] || this.#timeMs(24) === stamp[7]) &&
+      (hasCreated ? this.#timeMs(20) : undefined) === stamp[8];
+  }
+
+  #long(index: number): number {
+    return this.#words[index]! + this.#words[index + 1]! * 2 ** 32;
+  }
+
+  #timeMs(index: number): number {
+    return this.#long(index) * 1000 + Math.floor(this.#words[index + 2]! / 1e6);
   }
 
   #linkDetails(path: string): FileDetails | undefined {

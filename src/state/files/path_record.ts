@@ -91,6 +91,8 @@ export class RecordFile {
   #stored: PathRecord | undefined;
   #unwritten: PathRecord | undefined;
   #isFailing = false;
+  /** The last access was a successful write. */
+  #hasJustWritten = false;
 
   constructor(
     directory: string,
@@ -142,7 +144,10 @@ export class RecordFile {
   }
 
   async #readAndWrite(): Promise<void> {
-    const found = await this.#find();
+    // Each save replaces the whole position. Only a leader does that, and a takeover reads it first.
+    const isKnown = this.#prefix === "position" && this.#hasJustWritten && this.#unwritten;
+    this.#hasJustWritten = false;
+    const found = isKnown ? { path: this.path, record: this.#stored! } : await this.#find();
     // Adopts a record without an owner, or follows a new name, before the name changes again.
     const isAdopted = found && (found.path !== this.path || !found.record.owner && this.#owner);
     if (this.#stored === undefined && isAdopted) this.#unwritten ??= {};
@@ -151,7 +156,6 @@ export class RecordFile {
     if (changes === undefined) return;
     const record = { ...this.record, owner: this.#owner ?? this.#stored?.owner };
     const directory = dirname(this.path);
-    if (!found) await this.#disk.call("createPrivateDirectories", [directory], UNLIMITED);
     if (found?.path !== this.path) {
       // The former host with this name may return with another one.
       const other = (await this.#read(this.path))?.owner;
@@ -166,6 +170,7 @@ export class RecordFile {
     }
     await this.#replace(record);
     this.#stored = record;
+    this.#hasJustWritten = true;
     if (this.#unwritten === changes) this.#unwritten = undefined;
   }
 

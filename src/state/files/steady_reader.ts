@@ -28,6 +28,8 @@ import type { LocalPath } from "./local_path.ts";
 import type { Packed, Packer } from "./packer.ts";
 
 type Found = Map<string, LocalFile[]>;
+/** For each file its new state, if it has changed. */
+type Changes = ({ stat?: FileStat } | undefined)[];
 
 interface SteadyReaderOptions extends Omit<FileOptions, "signal"> {
   paths: readonly LocalPath[];
@@ -71,6 +73,8 @@ const RESTLESS_AFTER_MS = 10_000;
 const RESCAN_MS = 500;
 const READ_ATTEMPTS = 3;
 const SHRINK_PAUSE_MS = 250;
+/** Checking more files costs more than a separate call for their directories. */
+const MANY_FILES = 200;
 
 /** Calls must not overlap, unless the earlier one is aborted. */
 export class SteadyReader {
@@ -164,13 +168,10 @@ export class SteadyReader {
       return { kind: "steady", snapshot };
     }
     const rest = allOf(found).filter(({ path }) => !readings.has(path) && !listed.has(path));
-    // The check of all files costs nearly as much as the scan, and is futile if another attempt must follow.
-    if (inPlace.size === 0 && packed.parts.size > 0 && mayAbandon()) {
-      const directories = rest.filter(({ stat }) => stat.isDirectory);
-      const changes = await this.#findChanges(directories, options.signal);
-      if (changes.some(Boolean)) return { kind: "abandoned", snapshot };
-    }
-    const { changed, grown } = await this.#check(rest, { ...options, unproven });
+    const isAbandonable = inPlace.size === 0 && packed.parts.size > 0 && mayAbandon();
+    const changes = await this.#findAllChanges(rest, { isAbandonable, signal: options.signal });
+    if (changes === undefined) return { kind: "abandoned", snapshot };
+    const { changed, grown } = await this.#check(rest, changes, { ...options, unproven });
     const late = inPlace.size > 0 ? [...changed, ...grown] : [];
     const [path = late.find(withJournals(inPlace))?.path] = this.#history.inPlace.difference(
       inPlace,
@@ -285,10 +286,21 @@ export class SteadyReader {
     });
   }
 
-  #findChanges(
+  /** Undefined if a directory has changed and the attempt `isAbandonable`: another one must follow anyway. */
+  async #findAllChanges(
     files: readonly LocalFile[],
-    signal: AbortSignal,
-  ): Promise<({ stat?: FileStat } | undefined)[]> {
+    { isAbandonable, signal }: { isAbandonable: boolean; signal: AbortSignal },
+  ): Promise<Changes | undefined> {
+    if (isAbandonable && files.length > MANY_FILES) {
+      const directories = files.filter(({ stat }) => stat.isDirectory);
+      if ((await this.#findChanges(directories, signal)).some(Boolean)) return undefined;
+    }
+    const changes = await this.#findChanges(files, signal);
+    const hasOtherNames = changes.some((change, index) => change && files[index]!.stat.isDirectory);
+    return isAbandonable && files.length <= MANY_FILES && hasOtherNames ? undefined : changes;
+  }
+
+  #findChanges(files: readonly LocalFile[], signal: AbortSignal): Promise<Changes> {
     return this.#options.disk.each(
       "findChange",
       files.map(({ path, stat }) => [path, stampOf(stat)]),
@@ -299,9 +311,9 @@ export class SteadyReader {
   /** Lets the history find the files that were overwritten since the scan. Returns the other differences. */
   async #check(
     files: readonly LocalFile[],
+    changes: Changes,
     { unproven, signal }: { unproven: ReadonlySet<string>; signal: AbortSignal },
   ): Promise<{ changed: LocalFile[]; grown: LocalFile[] }> {
-    const changes = await this.#findChanges(files, signal);
     const suspects: string[] = [];
     const result = { changed: [] as LocalFile[], grown: [] as LocalFile[] };
     for (let index = 0; index < files.length; index++) {
