@@ -19,7 +19,7 @@ async function checkSaves(
 ): Promise<void> {
   const ids = new Set<string>();
   for (let signal = testTimeout(); ids.size < count; await sleep(300)) {
-    signal.throwIfAborted();
+    if (signal.aborted) assert.fail(`no save after ${ids.size}: ${await host.cli("state files")}`);
     const { id } = JSON.parse(await host.cli("state restore last --to copy --json"));
     if (!ids.has(id)) {
       await check(`${host.home.homeDir}/copy`);
