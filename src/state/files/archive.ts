@@ -9,6 +9,7 @@
  */
 import * as v from "valibot";
 import { Buffer } from "node:buffer";
+import { concatenate } from "../../base/bytes.ts";
 import { sha256 } from "../../base/checksum.ts";
 import { type AccountKind, type Acl, isAcl } from "./acl.ts";
 import { Ancestry } from "./ancestry.ts";
@@ -110,8 +111,20 @@ export function isFilesEntry(name: string): boolean {
 
 /** Number and size of the regular files. */
 export function sizeOf(files: readonly SavedFile[]): { count: number; bytes: number } {
-  const lengths = files.flatMap(({ content }) => content?.length ?? []);
-  return { count: lengths.length, bytes: lengths.reduce((sum, length) => sum + length, 0) };
+  const contents = contentsOf(files);
+  return { count: contents.length, bytes: contents.reduce((sum, { length }) => sum + length, 0) };
+}
+
+function contentsOf(files: readonly SavedFile[]): Uint8Array[] {
+  return files.map(({ content }) => content).filter((content) => content !== undefined);
+}
+
+/** Whether both saves hold the same files. A missing save counts as one without paths. */
+export function hasSameFiles({ paths }: Manifest, other: Manifest | undefined): boolean {
+  return paths.size === (other?.paths.size ?? 0) &&
+    [...paths].every(([path, archives]) =>
+      JSON.stringify(archives) === JSON.stringify(other!.paths.get(path))
+    );
 }
 
 /** Identifies a save, also after it has become a generation. */
@@ -130,6 +143,8 @@ export function generationEntry(manifest: Manifest): string {
 
 /** The name of the entry for this part. */
 export async function partEntry(part: Uint8Array<ArrayBuffer>): Promise<string> {
+  // Waking another thread costs more than hashing a small part.
+  if (part.length <= 32_768) return `${MANIFEST_ENTRY}.${sha256(part).slice(0, 32)}`;
   const digest = Buffer.from(await crypto.subtle.digest("SHA-256", part));
   return `${MANIFEST_ENTRY}.${digest.toString("hex", 0, 16)}`;
 }
@@ -190,18 +205,21 @@ function hashOf(name: string): number {
 
 /** All contents, a line break, and an index as JSON. A file that grows changes only the last parts. */
 export function encodeArchive(files: readonly SavedFile[]): Uint8Array<ArrayBuffer> {
-  const items = files.map(({ content, names: _, ...file }) => ({
-    ...file,
-    length: content?.length,
-  }));
+  const items = files.map((file) => {
+    const { name, mode, uid, gid, hasLinksAndAcls, acl, defaultAcl, modifiedMs, target } = file;
+    const length = file.content?.length;
+    return { name, mode, uid, gid, hasLinksAndAcls, acl, defaultAcl, modifiedMs, target, length };
+  });
   const links = items.filter(({ target }) => target !== undefined);
   const index = {
     files: items.filter(({ target }) => target === undefined),
     links: links.length > 0 ? links : undefined,
     names: files[0]?.names,
   };
-  const contents = files.flatMap(({ content }) => content === undefined ? [] : [content]);
-  return Buffer.concat([...contents, Buffer.from(`\n${JSON.stringify(index)}`)]);
+  return concatenate([
+    ...contentsOf(files),
+    new TextEncoder().encode(`\n${JSON.stringify(index)}`),
+  ]);
 }
 
 /**

@@ -1,4 +1,3 @@
-import { isDeepStrictEqual } from "node:util";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { isStateError } from "../errors.ts";
@@ -10,6 +9,7 @@ import { nextAncestry } from "./ancestry.ts";
 import {
   encodeManifest,
   generationEntry,
+  hasSameFiles,
   idOf,
   isGenerationEntry,
   isPartEntry,
@@ -78,7 +78,7 @@ export class ArchiveStore {
     this.#intact = this.#intact.difference(damaged);
     const last = this.#manifest;
     const missing = partsOf(packed).difference(this.#intact);
-    const isSame = isDeepStrictEqual(packed.paths, last?.paths ?? new Map());
+    const isSame = hasSameFiles(packed, last);
     const outage = last?.outage === undefined ? "begun" : isSame ? last.outage : "changed";
     const ancestry = options.isManual ? undefined : nextAncestry(last?.ancestry, packed.writer);
     const next: Manifest = { ...packed, ancestry, outage: options.isInOutage ? outage : undefined };
@@ -136,7 +136,7 @@ export class ArchiveStore {
     if (this.#isClosed) throw new Error("The save was abandoned");
     const write: Promise<unknown> = content === "delete"
       ? this.#state.delete(name, {})
-      : this.#state.put(name, ReadableStream.from([content]), {});
+      : this.#state.put(name, asOnePiece(content), {});
     this.#writes.add(write);
     await write.finally(() => this.#writes.delete(write));
   }
@@ -226,4 +226,9 @@ export class ArchiveStore {
     }
     return unused.length > 0;
   }
+}
+
+/** A web stream costs more than a small write. */
+async function* asOnePiece(content: Uint8Array): AsyncGenerator<Uint8Array, void, void> {
+  yield content;
 }

@@ -5,18 +5,18 @@
  * @module
  */
 import { basename, dirname } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { delay } from "../../base/async/delay.ts";
 import { discard } from "../../base/bytes.ts";
 import { monotonicNow } from "../../base/clock.ts";
-import { type Manifest, MAX_BYTES, type SavedFile } from "./archive.ts";
+import { hasSameFiles, type Manifest, MAX_BYTES, type SavedFile } from "./archive.ts";
 import { isRefused, type Moment, readMoment, select } from "./common_moment.ts";
-import type { FileStat, Reading } from "./disk_program.ts";
+import { type FileStat, type Reading, stampOf } from "./disk_program.ts";
 import { FileHistory, isSameFile } from "./file_history.ts";
 import { hasShrunk } from "./generations.ts";
 import { HeldFiles } from "./held_files.ts";
 import { withJournals } from "./journals.ts";
 import {
+  allOf,
   attributesOf,
   type FileOptions,
   isOfHost,
@@ -28,6 +28,8 @@ import type { LocalPath } from "./local_path.ts";
 import type { Packed, Packer } from "./packer.ts";
 
 type Found = Map<string, LocalFile[]>;
+/** For each file its new state, if it has changed. */
+type Changes = ({ stat?: FileStat } | undefined)[];
 
 interface SteadyReaderOptions extends Omit<FileOptions, "signal"> {
   paths: readonly LocalPath[];
@@ -44,6 +46,9 @@ interface ReadOptions {
   isFinal: boolean;
   signal: AbortSignal;
 }
+
+/** `isFirst`: the file had never been read. `isTorn`: it was overwritten during the read. */
+type NotedReading = Reading & { isFirst?: boolean; isTorn?: boolean };
 
 /** The files of one save. */
 export interface Snapshot {
@@ -68,6 +73,8 @@ const RESTLESS_AFTER_MS = 10_000;
 const RESCAN_MS = 500;
 const READ_ATTEMPTS = 3;
 const SHRINK_PAUSE_MS = 250;
+/** Checking more files costs more than a separate call for their directories. */
+const MANY_FILES = 200;
 
 /** Calls must not overlap, unless the earlier one is aborted. */
 export class SteadyReader {
@@ -157,19 +164,14 @@ export class SteadyReader {
     const { packed, unproven, torn } = await this.#pack(found, { ...options, readings });
     const snapshot = { packed, found, scannedAt };
     if (torn !== undefined) return { kind: "restless", path: torn, snapshot };
-    if (isDeepStrictEqual(packed.manifest.paths, options.last?.paths)) {
+    if (options.last && hasSameFiles(packed.manifest, options.last)) {
       return { kind: "steady", snapshot };
     }
-    const rest = [...found.values()].flat().filter(({ path }) =>
-      !readings.has(path) && !listed.has(path)
-    );
-    // The check of all files costs nearly as much as the scan, and is futile if another attempt must follow.
-    if (inPlace.size === 0 && packed.parts.size > 0 && mayAbandon()) {
-      const directories = rest.filter(({ stat }) => stat.isDirectory);
-      const changes = await this.#findChanges(directories, options.signal);
-      if (changes.some(Boolean)) return { kind: "abandoned", snapshot };
-    }
-    const { changed, grown } = await this.#check(rest, { ...options, unproven });
+    const rest = allOf(found).filter(({ path }) => !readings.has(path) && !listed.has(path));
+    const isAbandonable = inPlace.size === 0 && packed.parts.size > 0 && mayAbandon();
+    const changes = await this.#findAllChanges(rest, { isAbandonable, signal: options.signal });
+    if (changes === undefined) return { kind: "abandoned", snapshot };
+    const { changed, grown } = await this.#check(rest, changes, { ...options, unproven });
     const late = inPlace.size > 0 ? [...changed, ...grown] : [];
     const [path = late.find(withJournals(inPlace))?.path] = this.#history.inPlace.difference(
       inPlace,
@@ -185,7 +187,7 @@ export class SteadyReader {
       const isSaved = last?.paths.has(path.name) ?? false;
       found.set(path.name, await path.scanForSave({ isSaved, signal }));
     }
-    this.#history.noteScan([...found.values()].flat());
+    this.#history.noteScan(allOf(found));
     return found;
   }
 
@@ -193,7 +195,7 @@ export class SteadyReader {
   async #awaitMoment(found: Found, deadline: number, { signal }: ReadOptions): Promise<Moment> {
     const { disk, owner, paths } = this.#options;
     const history = this.#history;
-    const all = [...found.values()].flat();
+    const all = allOf(found);
     const { inPlace } = history;
     // The packer refuses too much.
     if (inPlace.size === 0 || measure(all).bytes > MAX_BYTES) {
@@ -233,9 +235,10 @@ export class SteadyReader {
     let torn: string | undefined;
     const readContents = async (paths: readonly string[]) => {
       const unread = paths.filter((path) => !readings?.has(path));
-      const read = new Map((await this.#readEach(unread, signal)).map((one) => [one.path, one]));
+      const read = (await this.#readEach(unread, signal)).values();
       return paths.map((path) => {
-        const { stat, content, isFirst, isTorn } = { ...readings?.get(path), ...read.get(path) };
+        const { stat, content, isFirst, isTorn }: NotedReading = readings?.get(path) ??
+          read.next().value!;
         if (isFirst) unproven.add(path);
         if (isTorn) torn = path;
         return stat && !isTorn ? { stat, content } : undefined;
@@ -260,27 +263,47 @@ export class SteadyReader {
   async #readEach(
     paths: readonly string[],
     signal: AbortSignal,
-  ): Promise<(Reading & { isFirst?: boolean; isTorn?: boolean })[]> {
+  ): Promise<NotedReading[]> {
     const { disk, owner } = this.#options;
     const limits = { uid: owner?.uid, maxBytes: MAX_BYTES };
-    const results = await disk.each("readStable", paths.map((path) => [path, limits]), { signal });
+    const known = paths.map((path) => this.#history.get(path)?.stat);
+    const results = await disk.each(
+      "readAgain",
+      paths.map((path, index) => [path, limits, known[index] && stampOf(known[index])]),
+      { signal },
+    );
     return paths.map((path, index) => {
-      const result = results[index];
+      const answer = results[index];
+      const result = answer instanceof Uint8Array
+        ? { stat: known[index]!, content: answer }
+        : answer;
       if (result === undefined || isRefused(result.stat, limits)) return { path, ...result };
-      this.#history.noteStat(path, result.stat);
+      const { stat, content } = result;
+      this.#history.noteStat(path, stat);
       const isFirst = this.#history.get(path)!.checksum === undefined;
       this.#history.noteRead(path, result);
-      return { path, ...result, isFirst, isTorn: result.content === undefined };
+      return { path, stat, content, isFirst, isTorn: content === undefined };
     });
   }
 
-  #findChanges(
+  /** Undefined if a directory has changed and the attempt `isAbandonable`: another one must follow anyway. */
+  async #findAllChanges(
     files: readonly LocalFile[],
-    signal: AbortSignal,
-  ): Promise<({ stat?: FileStat } | undefined)[]> {
+    { isAbandonable, signal }: { isAbandonable: boolean; signal: AbortSignal },
+  ): Promise<Changes | undefined> {
+    if (isAbandonable && files.length > MANY_FILES) {
+      const directories = files.filter(({ stat }) => stat.isDirectory);
+      if ((await this.#findChanges(directories, signal)).some(Boolean)) return undefined;
+    }
+    const changes = await this.#findChanges(files, signal);
+    const hasOtherNames = changes.some((change, index) => change && files[index]!.stat.isDirectory);
+    return isAbandonable && files.length <= MANY_FILES && hasOtherNames ? undefined : changes;
+  }
+
+  #findChanges(files: readonly LocalFile[], signal: AbortSignal): Promise<Changes> {
     return this.#options.disk.each(
       "findChange",
-      files.map(({ path, stat }) => [path, stat.ino, stat.size, stat.modifiedMs, stat.changedMs]),
+      files.map(({ path, stat }) => [path, stampOf(stat)]),
       { signal },
     );
   }
@@ -288,12 +311,13 @@ export class SteadyReader {
   /** Lets the history find the files that were overwritten since the scan. Returns the other differences. */
   async #check(
     files: readonly LocalFile[],
+    changes: Changes,
     { unproven, signal }: { unproven: ReadonlySet<string>; signal: AbortSignal },
   ): Promise<{ changed: LocalFile[]; grown: LocalFile[] }> {
-    const changes = await this.#findChanges(files, signal);
     const suspects: string[] = [];
     const result = { changed: [] as LocalFile[], grown: [] as LocalFile[] };
-    for (const [index, file] of files.entries()) {
+    for (let index = 0; index < files.length; index++) {
+      const file = files[index]!;
       const { path, stat } = file;
       const change = changes[index];
       if (change !== undefined) this.#history.noteStat(path, change.stat);
