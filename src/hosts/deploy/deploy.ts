@@ -12,10 +12,10 @@ import {
   localHost,
 } from "../host.ts";
 import { type Installation, type Operation, requireInstallation } from "../installation.ts";
-import { Deployment } from "./deployment.ts";
+import { type Change, Deployment } from "./deployment.ts";
 import { checkFenceFilesOfVersions } from "./fence_files.ts";
 import { checkKeyOfCopies, checkKeyOfVersions, checkTokensOfRollback } from "./key_change.ts";
-import { PARTS, readManifest } from "./manifest.ts";
+import { isConf, PARTS, readManifest } from "./manifest.ts";
 import { realPath } from "../daemons/settings.ts";
 import { HostCalls } from "../host_calls.ts";
 import { pipeToShell, runShell } from "../ssh.ts";
@@ -64,6 +64,8 @@ export interface DeployOptions {
 export interface DeployResult {
   readonly exitCode: number;
   readonly hasSwitched: boolean;
+  /** Whether a host may have got other files than those of conf. */
+  readonly hasNewProgram: boolean;
 }
 
 /** Copies the local installation to other hosts, and prints the result of each. */
@@ -141,7 +143,17 @@ async function switchVersions(
       exitCode = await deployConfiguration(ready, operation, { isForced, mode }) || exitCode;
     }
   }
-  return { exitCode, hasSwitched: hasSwitched() };
+  const hasNewProgram = deployment.targets.some(({ progress }) =>
+    progress.kind === "switched" && changesProgram(progress.change)
+  );
+  return { exitCode, hasSwitched: hasSwitched(), hasNewProgram };
+}
+
+/** Without a plan, as in a rollback, the changed files are unknown. */
+function changesProgram({ plan }: Change): boolean {
+  if (plan === undefined) return true;
+  const received = [...plan.send, ...plan.reuse.filter(({ path, from }) => from !== path)];
+  return ![...received.map(({ path }) => path), ...plan.drop].every(isConf);
 }
 
 /** Such a configuration is copied like that of a package. */

@@ -78,13 +78,13 @@ export async function deployCluster(context: CommandContext): Promise<number> {
       await finish();
       return exitCode;
     }
-    const { exitCode, hasSwitched } = await deployTo(hosts, operation, {
+    const { exitCode, hasSwitched, hasNewProgram } = await deployTo(hosts, operation, {
       mode,
       calls,
       isForced,
       isPartial: context.options.flag("partial"),
     });
-    if (hasSwitched) {
+    if (hasNewProgram) {
       output.print(
         "Running daemons keep their version until you restart them with masterd rolling-restart.",
       );
