@@ -1,9 +1,11 @@
 import assert from "node:assert/strict";
+import { referencesIn } from "../../../../src/base/text/private_text.ts";
+import type { Finding } from "../../../../src/diagnosis/rules/finding.ts";
 import { until } from "../../../support/until.ts";
 import type { LocalCluster } from "../../../support/daemons/local_cluster.ts";
 import { PUBLISHED } from "../../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../../support/daemons/status.ts";
-import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
+import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
 
 const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; exit 1; }'";
 const SLOW = "not ready after half of masterd.jobmanager.ready-timeout";
@@ -28,6 +30,15 @@ async function writeTimeout({ home }: LocalCluster, time: string): Promise<void>
   );
 }
 
+/** Doctor prints a reference instead of the output if the master needs more than 2 s to send that. */
+async function verdictWithOutput(cluster: LocalCluster, name: string): Promise<Finding> {
+  const { verdict } = await until(
+    () => doctor(cluster),
+    (found) => namesOf(found).includes(name) && referencesIn(found.verdict).size === 0,
+  );
+  return verdict;
+}
+
 Deno.test("doctor explains a start that was too slow", async () => {
   await using cluster = await recoveringCluster();
   const first = cluster.master(cluster.ports[0], "-D", "masterd.jobmanager.ready-timeout=1 s");
@@ -36,7 +47,7 @@ Deno.test("doctor explains a start that was too slow", async () => {
   await first.waitForLine("no standby could serve");
   const second = cluster.master(cluster.ports[1]);
   await first.waitForLine("gave up leadership");
-  const { verdict } = await doctorFinds(cluster, "command-failing");
+  const verdict = await verdictWithOutput(cluster, "command-failing");
   assert.match(verdict.sentence, /ready-timeout; last check: .* ⟦still recovering⟧\)$/);
   assert.match(verdict.advice!, ADVICE);
 
@@ -51,7 +62,7 @@ Deno.test("doctor explains a start that is slow", async () => {
   await writeTimeout(cluster, "16 s");
   // A lone master repeats the start, so a doctor that misses one sees the next.
   await cluster.master(cluster.ports[0]).waitForLine(SLOW);
-  const { verdict } = await doctorFinds(cluster, "slow-start");
+  const verdict = await verdictWithOutput(cluster, "slow-start");
   assert.match(verdict.sentence, /ready-timeout \(16 s\); last check: .* ⟦still recovering⟧$/);
   assert.match(verdict.advice!, ADVICE);
 });
