@@ -75,12 +75,12 @@ async function toggle(cluster: Cluster, need: Need, host: number): Promise<void>
   );
 }
 
-/** Returns the steps that the deployment has printed. */
+/** Returns the command that the deployment has advised for a stop. */
 async function expectRefusals(cluster: Cluster, host: number): Promise<string[]> {
   const options = { host, inspect: () => ["it has accepted a change that needs a stop"] };
   await cluster.run("./masterd rolling-restart", options);
   await cluster.run("./masterd deploy-cluster --partial", options);
-  return [...lastOutput(cluster).matchAll(/^ {2}\d+\. (masterd .*)$/gm)].map(([, step]) => step!);
+  return lastOutput(cluster).match(/masterd apply --stop/) ?? [];
 }
 
 async function stopAndStart(
