@@ -44,6 +44,7 @@ const UNIT_KEYS: readonly string[] = [
   ...[KEYS.jobmanagerAfterStopTimeout, KEYS.jobmanagerCleanupReserve],
 ].map(({ name }) => name);
 const MOVE = "the service moves once, as in a switchover";
+const FAILBACK = "a failback may follow later";
 /** More names would hide the plan. */
 const MAX_NAMES = 6;
 
@@ -100,17 +101,17 @@ export function planSteps(facts: PlanFacts): Step[] {
   const steps = [
     ...ensemble?.beforeDeployment ?? [],
     ...stopSteps(facts),
-    ...first.map(removalStep),
+    ...removalSteps(first, facts),
     ...deploySteps(facts),
     ...ensemble?.afterDeployment ?? [],
-    ...startSteps(starts.filter(isServer)),
+    ...startSteps(starts.filter(isServer), facts),
     ...startsAfterServers ? ofServers : [],
-    ...startSteps(starts.filter((daemon) => !isServer(daemon))),
-    ...early.map(removalStep),
+    ...startSteps(starts.filter((daemon) => !isServer(daemon)), facts),
+    ...removalSteps(early, facts),
     ...reloadSteps(facts),
     ...serversFirst && !startsAfterServers ? ofServers : [],
     ...ofService,
-    ...late.map(removalStep),
+    ...removalSteps(late, facts),
     ...serversFirst ? [] : ofServers,
   ];
   if (starts.length === 0 && ensemble === undefined) return steps;
@@ -151,7 +152,7 @@ function timeRemovals(
   return Object.groupBy(surplus, ({ mayLead, keepsOthers, leader }) => {
     if (!mayLead && !keepsOthers && ensemble === undefined) return "first";
     // A leader hands over last, to a master that needs no restart.
-    return leader && restarts.some(({ kind }) => kind === "master") ? "late" : "early";
+    return leader && restarts.some(isMaster) ? "late" : "early";
   });
 }
 
@@ -169,7 +170,7 @@ function findStop(
   if (changes.length > 0) return { reason: describeChanges(changes), withServers: false };
   const masters = daemons.filter((one) => one.daemon.kind === "master" && !one.isInMaintenance);
   const hasStandby = masters.length > 1 || surplus.some(({ leader }) => leader);
-  if (hasStandby || !restarts.some(({ kind }) => kind === "master")) return undefined;
+  if (hasStandby || !restarts.some(isMaster)) return undefined;
   return { reason: "No standby can take over while the master restarts", withServers: false };
 }
 
@@ -230,25 +231,54 @@ function deploySteps(
   ];
 }
 
-function startSteps(daemons: readonly ConfiguredDaemon[]): Step[] {
+function startSteps(daemons: readonly ConfiguredDaemon[], { cluster }: PlanFacts): Step[] {
   if (daemons.length === 0) return [];
-  return [{ text: `Start ${describeDaemons(daemons)}`, run: (to) => to.start(daemons) }];
+  const isDown = !cluster.survey.hosts.some(({ running }) => running.has("master"));
+  return [{
+    text: `Start ${describeDaemons(daemons)}`,
+    effect: isDown && daemons.some(isMaster) ? "the service starts" : undefined,
+    run: (to) => to.start(daemons),
+  }];
 }
 
-function removalStep(surplus: Surplus): Step {
-  const what = describeDaemons(surplus.daemons);
-  return {
-    text: surplus.isReached
-      ? `Stop and remove ${what}`
-      : `Keep ${what} from leading if that host returns`,
-    effect: surplus.leader && MOVE,
-    run: (to) => to.remove(surplus),
-  };
+function removalSteps(all: readonly Surplus[], { cluster, work }: PlanFacts): Step[] {
+  return all.map((surplus) => {
+    const what = describeDaemons(surplus.daemons);
+    const effects = [
+      ...surplus.leader ? [MOVE] : [],
+      ...work.stop ? [] : workerEffects(surplus.daemons, { ...cluster, verb: "stops" }),
+    ];
+    return {
+      text: surplus.isReached
+        ? `Stop and remove ${what}`
+        : `Keep ${what} from leading if that host returns`,
+      effect: effects.join("; ") || undefined,
+      run: (to) => to.remove(surplus),
+    };
+  });
 }
 
-function reloadSteps({ work: { reloaded } }: PlanFacts): Step[] {
+function reloadSteps({ work: { reloaded }, cluster: { wanted } }: PlanFacts): Step[] {
   if (reloaded.length === 0) return [];
-  return [{ text: `Reload the daemons, for ${shortList(reloaded)}`, run: (to) => to.reload() }];
+  const mayFailBack = wanted.configuration.highAvailability.failbackDelayMs !== undefined &&
+    reloaded.some((name) => name === "conf/masters" || name === KEYS.failbackDelay.name);
+  return [{
+    text: `Reload the daemons, for ${shortList(reloaded)}`,
+    effect: mayFailBack ? FAILBACK : undefined,
+    run: (to) => to.reload(),
+  }];
+}
+
+function workerEffects(
+  daemons: readonly ConfiguredDaemon[],
+  { wanted, verb }: Pick<Observation, "wanted"> & { verb: "stops" | "restarts" },
+): string[] {
+  if (!daemons.some(({ kind }) => kind === "worker")) return [];
+  const { taskmanager: { command }, service: { forward } } = wanted.configuration;
+  return [
+    ...command ? [`the command of each of these workers ${verb}`] : [],
+    ...forward ? ["connections through their forwarded ports end"] : [],
+  ];
 }
 
 function restartSteps(daemons: readonly ConfiguredDaemon[], { cluster }: PlanFacts): Step[] {
@@ -256,14 +286,12 @@ function restartSteps(daemons: readonly ConfiguredDaemon[], { cluster }: PlanFac
   const leaving = cluster.surplus.find(({ leader }) => leader)?.leader;
   const moves = cluster.leader
     ? daemons.includes(cluster.leader)
-    : leaving === undefined && daemons.some(({ kind }) => kind === "master");
-  const restartsCommands = cluster.wanted.configuration.taskmanager.command !== undefined &&
-    daemons.some(({ kind }) => kind === "worker");
+    : leaving === undefined && daemons.some(isMaster);
   const { highAvailability: { failbackDelayMs } } = cluster.wanted.configuration;
   const effects = [
     ...moves ? [MOVE] : [],
-    ...moves && failbackDelayMs !== undefined ? ["a failback may follow later"] : [],
-    ...restartsCommands ? ["the command of each worker restarts"] : [],
+    ...moves && failbackDelayMs !== undefined ? [FAILBACK] : [],
+    ...workerEffects(daemons, { ...cluster, verb: "restarts" }),
   ];
   const observed = cluster.daemons.filter(({ daemon }) => daemons.includes(daemon));
   const names = namesOf(observed, needsRestart);
@@ -301,6 +329,10 @@ function isRunning({ state }: ObservedDaemon): boolean {
 
 function isServer({ kind }: ConfiguredDaemon): boolean {
   return kind === "server";
+}
+
+function isMaster({ kind }: ConfiguredDaemon): boolean {
+  return kind === "master";
 }
 
 function isHostOf(daemon: ConfiguredDaemon): (host: Host) => boolean {

@@ -152,3 +152,12 @@ Deno.test("planSteps() moves the service once if its leader is removed", async (
   assert.deepEqual(steps.map(({ effect }) => effect !== undefined), [false, false, true]);
   assert.match(steps[2]!.text, /remove master d:1/);
 });
+
+Deno.test("planSteps() announces what the clients of a removed worker notice", async () => {
+  const daemons = [{ kind: "worker", host: D, instance: 0 } as const];
+  const surplus = [{ host: D, isReached: true, daemons, keepsOthers: false, mayLead: false }];
+  const effectWith = async (before: Edit) => (await plan({}, { before, surplus }))[0]!.effect;
+  assert.equal(await effectWith({}), undefined);
+  const before = { "masterd.jobmanager.address": "5432", "masterd.taskmanager.forward": "6432" };
+  assert.match((await effectWith(before))!, /forwarded ports end/);
+});
