@@ -54,7 +54,7 @@ Deno.test({
     const daemons = () => network.hosts.flatMap(daemonsOn);
     const fullStep = (name: string, fn: () => Promise<void>) =>
       step({ name, fn, ignore: shortOrFull(true, false) });
-    await run("./masterd apply");
+    assert.match(await run("./masterd apply"), /Clients notice: the service starts/);
     await using writer = new StateWriter(cluster, network.hosts);
 
     await step("a timeout is reloaded", async () => {
@@ -94,6 +94,14 @@ Deno.test({
         await run(`cp /tmp/good ${MAIN} && sed -i /autopurge/d conf/zoo.cfg`);
       }
       assert.deepEqual(daemons(), before);
+    });
+
+    await step("a deployed zoo.cfg that the embedded server lacks is still found", async () => {
+      const advice = await run("echo maxClientCnxns=77 >>conf/zoo.cfg && ./masterd deploy-cluster");
+      assert.match(advice, /masterd apply --stop/);
+      assert.doesNotMatch(advice, /rolling-restart/);
+      assert.match(await run("./masterd apply", { code: 1 }), /Stop all .* and ZooKeeper/);
+      await run("sed -i /maxClientCnxns=77/d conf/zoo.cfg && ./masterd apply");
     });
 
     await fullStep("a master and two workers are added without a move", async () => {

@@ -43,7 +43,11 @@ export interface ObservedDaemon {
   readonly setup?: Setup;
   /** What it lacks. */
   readonly changes: readonly Change[];
+  /** A running server that does not tell its zoo.cfg. It may lack further changes. */
+  readonly isSilent?: boolean;
 }
+
+type Seen = Omit<ObservedDaemon, "daemon" | "isInMaintenance">;
 
 export interface Observation {
   readonly wanted: Setup;
@@ -171,7 +175,7 @@ async function ownServers(survey: WiderSurvey, operation: Operation): Promise<Se
 async function observeDaemon(
   daemon: ConfiguredDaemon,
   { pending, installation: { homeDir } }: Operation & { pending: Pending },
-): Promise<Pick<ObservedDaemon, "state" | "setup" | "changes">> {
+): Promise<Seen> {
   const answer = answerOf(daemon.host, pending);
   if (answer === undefined) return { state: "unreachable", changes: [] };
   if (!answer.running.has(daemon.kind)) return { state: "stopped", changes: [] };
@@ -190,24 +194,32 @@ async function observeDaemon(
   return { state: "running", setup: own[0]?.setup, changes: changes.flat() };
 }
 
-/** Only Apache ZooKeeper records its zoo.cfg. For other servers, the files of the hosts stand in. */
+/**
+ * Only Apache ZooKeeper records its zoo.cfg, and reading that can need sudo. For other servers, the copy of a master
+ * stands in, which survives a deployment, or else the files of the hosts.
+ */
 async function observeServer(
   { id, host }: ServerDaemon,
-  { servers, current }: SurveyedHost,
+  { servers, current, zooCfgAfterServer }: SurveyedHost,
   { wanted, changes, missed }: Pending,
-): Promise<Pick<ObservedDaemon, "state" | "setup" | "changes">> {
+): Promise<Seen> {
   const zooCfg = servers.find((server) => (server.id ?? id) === id)?.zooCfg;
   if (zooCfg !== undefined) {
     const setup = { ...wanted, zooCfg };
     return { state: "running", setup, changes: await compareZooCfgs(setup, wanted) };
   }
   if (servers.length > 0) return { state: "stopped", changes: [] };
+  const silent = { state: "running", isSilent: true } as const;
+  const ofMaster = { ...wanted, zooCfg: zooCfgAfterServer };
+  const lacked = zooCfgAfterServer ? await compareZooCfgs(ofMaster, wanted) : [];
+  if (lacked.length > 0) return { ...silent, setup: ofMaster, changes: lacked };
+  const isOfHost = ({ hosts }: PendingChange) => hosts.some(({ key }) => key === host.key);
+  // The file of this host is edited, so its server lacks what the others lack.
+  const pending = changes.filter((change) => host.isLocal || isOfHost(change));
   return {
-    state: "running",
+    ...silent,
     setup: host.isLocal ? undefined : current,
-    changes: [...changes, ...missed].filter((change) =>
-      isOfZooCfg(change) && change.hosts.some(({ key }) => key === host.key)
-    ),
+    changes: [...pending, ...missed.filter(isOfHost)].filter(isOfZooCfg),
   };
 }
 

@@ -75,7 +75,10 @@ export async function requireFeasible(
     );
   }
   if (stop?.withServers) await requireOnlyUser(cluster, operation.signal);
-  else await requireFittingTicks(cluster, operation.signal);
+  else {
+    await requireShortTicks(cluster, operation.signal);
+    await requireFittingServices(cluster, operation.signal);
+  }
   const stopped = [
     ...daemons.filter(({ state }) => stop && state === "running").map(({ daemon }) => daemon)
       .filter(({ kind }) => kind !== "server" || stop?.withServers),
@@ -103,28 +106,36 @@ export function findObstacles(
   return statusForRestart({ ...snapshot, masters }).obstacles.map(({ sentence }) => sentence);
 }
 
-/** For servers that other services share: those have their own conf, which this command cannot change. */
-async function requireFittingTicks(
-  { daemons, wanted, snapshot, listed: { servers } }: Observation,
+/** Asks the servers if the plan cannot know their ticks: those of another installation, and silent ones. */
+async function requireShortTicks(
+  { daemons, wanted: { configuration, zooCfg }, snapshot, listed: { servers } }: Observation,
   signal: AbortSignal,
 ): Promise<void> {
-  const { configuration, zooCfg } = wanted;
   const key = KEYS.tickTime.name;
-  if (servers.length === 0) {
-    if (!snapshot || !daemons.some(({ changes }) => changes.some(({ name }) => name === key))) {
-      return;
-    }
-    // Without their reports, the masters count as having the new value.
-    const masters = snapshot.masters.map((master) => ({ ...master, configuration: undefined }));
-    const conflict = await findTickConflict({ ...snapshot, masters }, { ...configuration, signal });
-    if (conflict === undefined) return;
-    throw refusal(
-      `ZooKeeper has ticks of ${
-        conflict.servers[0]!.ms
-      } ms, so leases would be too long with this ${key}. ` +
-        "First shorten the ticks in the installation that runs the servers.",
-    );
-  }
+  const isKnown = servers.length > 0 &&
+    !daemons.some(({ isSilent, changes }) => isSilent && changes.length === 0);
+  const isChanged = daemons.some(({ changes }) => changes.some(({ name }) => name === key));
+  if (isKnown || !isChanged || !snapshot) return;
+  // Without their reports, the masters count as having the new value.
+  const masters = snapshot.masters.map((master) => ({ ...master, configuration: undefined }));
+  const options = { ...configuration, settings: zooCfg?.settings, signal };
+  const conflict = await findTickConflict({ ...snapshot, masters }, options);
+  if (conflict === undefined) return;
+  const remedy = servers.length === 0
+    ? "First shorten the ticks in the installation that runs the servers."
+    : "Run masterd deploy-cluster and masterd rolling-restart --zookeeper, which restarts the servers first.";
+  throw refusal(
+    `ZooKeeper has ticks of ${conflict.servers[0]!.ms} ms, ` +
+      `so leases would be too long with this ${key}. ${remedy}`,
+  );
+}
+
+/** For servers that other services share: those have their own conf, which this command cannot change. */
+async function requireFittingServices(
+  { daemons, wanted: { configuration, zooCfg } }: Observation,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = KEYS.tickTime.name;
   const tickMs = zooCfg?.tickTimeMs ?? 0;
   const lengthens = daemons.some(({ daemon, setup }) =>
     daemon.kind === "server" && (setup?.zooCfg?.tickTimeMs ?? tickMs) < tickMs

@@ -63,6 +63,8 @@ export interface SurveyedHost {
   readonly inUse: readonly { role: DaemonRole; setup: Setup; port?: number }[];
   /** The running servers that tell with which zoo.cfg they were started. */
   readonly servers: readonly { id?: number; zooCfg: ZooCfg }[];
+  /** The zoo.cfg of the first master that started after the server. The server has that one, or an earlier one. */
+  readonly zooCfgAfterServer?: ZooCfg;
   /** Whether this installation has ever run a server there. */
   readonly hasRunServer: boolean;
 }
@@ -313,6 +315,12 @@ async function interpret(
     const zooCfg = zooCfgOf(startedZooCfgIn(fields![2] ?? ""), source);
     return zooCfg ? { id: Number(fields![1]) || undefined, zooCfg } : [];
   });
+  const serverStarts = processes
+    .filter((one) => isOfKind(one, KINDS.server) && isOwnServer(confDirOf(one)))
+    .map(({ startTime }) => startTime);
+  const [laterMaster] = records.filter(({ role, startTime }) =>
+    role === "master" && serverStarts.length > 0 && startTime > Math.max(...serverStarts)
+  ).toSorted((one, other) => one.startTime - other.startTime);
   const hidesDaemons = ROLES.some((role) => running.has(role)) && records.length === 0;
   return {
     host,
@@ -323,6 +331,7 @@ async function interpret(
     previous: await parseFiles(filesOf("previous"), source),
     inUse,
     servers,
+    zooCfgAfterServer: zooCfgOf(laterMaster?.setup?.files["zoo.cfg"], source),
     hasRunServer: all("had-server").length > 0,
     hasOtherUsers: uid !== "0" && (hidesDaemons || started.length > servers.length) &&
       processes.some((process) => `${process.uid}` !== uid),

@@ -16,7 +16,13 @@ import {
   takeSnapshot,
   withDeployedSecrets,
 } from "../../../hosts/apply/observation.ts";
-import { describePlan, findWork, planSteps, type Work } from "../../../hosts/apply/plan.ts";
+import {
+  describeDaemons,
+  describePlan,
+  findWork,
+  planSteps,
+  type Work,
+} from "../../../hosts/apply/plan.ts";
 import {
   findObstacles,
   requireFeasible,
@@ -100,6 +106,7 @@ export async function applyConfiguration(
   const work = findWork(cluster, ensemble);
   const steps = planSteps({ cluster, work, ensemble, undeployed, hasUnits, hasNewUnit });
   for (const line of skippedHosts(cluster)) output.print(line);
+  for (const line of silentServers(cluster, work)) output.printError(printable(line));
   if (steps.length === 0) {
     return output.print(remainingWork(cluster) ?? "Nothing to do: the cluster matches conf.");
   }
@@ -228,6 +235,18 @@ function skippedHosts({ daemons }: Observation): string[] {
   return [...new Set(names)].map((name) =>
     `Skipped: ${name} (in maintenance). Repeat this command after masterd maintenance off.`
   );
+}
+
+/** A single server restarts only together with all masters, whose copies of zoo.cfg therefore tell enough. */
+function silentServers({ daemons, listed }: Observation, { starts, restarts }: Work): string[] {
+  const silent = daemons.filter(({ isSilent }) => isSilent).map(({ daemon }) => daemon)
+    .filter((daemon) => ![...starts, ...restarts].includes(daemon));
+  if (silent.length === 0 || listed.servers.length < 2) return [];
+  return [
+    `[WARN] Cannot read the zoo.cfg in use by ${describeDaemons(silent)}. ` +
+    "For a server with a user of its own, that needs sudo without a password. " +
+    "If a change of that file was deployed earlier, run masterd rolling-restart --zookeeper.",
+  ];
 }
 
 function filesFrom({ options }: CommandContext): string | undefined {
