@@ -48,7 +48,7 @@ const FAILBACK = "a failback may follow later";
 /** More names would hide the plan. */
 const MAX_NAMES = 6;
 
-/** Throws a refusal if a change would abandon data. */
+/** Throws a refusal if a change would abandon data, or cannot skip a host in maintenance. */
 export function findWork(cluster: Observation, ensemble?: EnsemblePlan): Work {
   const { daemons, disruptive, missed } = cluster;
   const isOpen = (change: Change) => !ensemble?.covers(change);
@@ -75,6 +75,7 @@ export function findWork(cluster: Observation, ensemble?: EnsemblePlan): Work {
   );
   const order = orderOf(cluster, restarts);
   const stop = findStop({ ...cluster, changes, order, restarts: restarts.map(daemonOf) });
+  if (stop === undefined) rejectSkipped(own, { order, restarts });
   const stops = ({ daemon }: ObservedDaemon) =>
     stop !== undefined && (stop.withServers || daemon.kind !== "server");
   const reloads = stop ? [] : inService.filter((one) => !strays.includes(one));
@@ -172,6 +173,34 @@ function findStop(
   const hasStandby = masters.length > 1 || surplus.some(({ leader }) => leader);
   if (hasStandby || !restarts.some(isMaster)) return undefined;
   return { reason: "No standby can take over while the master restarts", withServers: false };
+}
+
+function rejectSkipped(
+  daemons: readonly ObservedDaemon[],
+  { order, restarts }: { order: RestartOrder; restarts: readonly ObservedDaemon[] },
+): void {
+  const reject = (isNeeded: (one: ObservedDaemon) => boolean, reason: string) => {
+    const needed = daemons.filter((one) => one.isInMaintenance && isNeeded(one)).map(daemonOf);
+    if (needed.length === 0) return;
+    throw refusal(
+      `${reason}. Maintenance excludes ${describeDaemons(needed)}. ` +
+        `Repeat the command after masterd maintenance off ${needed[0]!.host.name}.`,
+    );
+  };
+  if (restarts.some(({ daemon }) => isServer(daemon))) {
+    reject(
+      (one) => isServer(one.daemon) && !isRunning(one),
+      "a ZooKeeper server may restart only while all others run",
+    );
+  }
+  if (order.first === "none" || !order.isForTicks) return;
+  // That daemon would keep its ticks while those of the other kind change, and a lease would be too long.
+  const isFirst = order.first === "servers" ? isServer : isMaster;
+  reject(
+    ({ daemon, state, changes }) =>
+      isFirst(daemon) && (state === "unreachable" || changes.some(needsRestart)),
+    `all ${order.first} need the new ticks first`,
+  );
 }
 
 function orderOf({ daemons, wanted }: Observation, due: readonly ObservedDaemon[]): RestartOrder {

@@ -45,6 +45,7 @@ interface Situation {
   /** The hosts whose daemons already have the edit. */
   current?: Host[];
   stoppedMaster?: Host;
+  inMaintenance?: Host;
   surplus?: Surplus[];
 }
 
@@ -57,7 +58,7 @@ async function plan(edit: Edit, situation: Situation = {}): Promise<Step[]> {
   const options = { ...SOURCE, role: "master", masterHosts: [] } as const;
   const daemons = await Promise.all(
     [...servers, ...masters].map(async (daemon): Promise<ObservedDaemon> => {
-      const common = { daemon, isInMaintenance: false };
+      const common = { daemon, isInMaintenance: daemon.host === situation.inMaintenance };
       if (daemon.kind === "master" && daemon.host === stoppedMaster) {
         return { ...common, state: "stopped", changes: [] };
       }
@@ -108,6 +109,13 @@ Deno.test("planSteps() never lets a master assume shorter ticks than a server ha
     await outline(ticks(800), { stoppedMaster: C }),
     "Restart server, Start master, Restart master, Wait",
   );
+});
+
+Deno.test("findWork() skips a host in maintenance, but not for a change of the ticks", async () => {
+  const situation = { inMaintenance: C };
+  assert.match((await plan({ [COMMAND]: "new" }, situation))[0]!.text, /masters on a and b,/);
+  await assert.rejects(plan(ticks(800), situation), /all servers need .* maintenance off c\.$/);
+  await assert.rejects(plan(ticks(2000), situation), /all masters need/);
 });
 
 Deno.test("planSteps() lets the servers grant a session before a master asks for it", async () => {
