@@ -15,10 +15,11 @@ import { statusForRestart } from "../../diagnosis/cluster_status.ts";
 import { checkServerTicks } from "../../diagnosis/preflight/lease_check.ts";
 import type { Loaded } from "../../diagnosis/preflight/installation.ts";
 import { misspellingProblems } from "../../reload/changes.ts";
+import type { ConfiguredDaemon } from "../host.ts";
 import type { Operation } from "../installation.ts";
 import { requireRights } from "../units/rights.ts";
 import { otherClusters } from "../zookeeper_users.ts";
-import type { Observation } from "./observation.ts";
+import { answerOf, type Observation } from "./observation.ts";
 import { describeDaemons, hostNames, type Work } from "./plan.ts";
 import { refusal } from "./step.ts";
 
@@ -85,8 +86,9 @@ export async function requireFeasible(
     ...strays,
     ...surplus.flatMap(({ isReached, daemons }) => isReached ? daemons : []),
   ];
-  await requireRights({ ...operation, verb: "stop", daemons: stopped });
-  await requireRights({ ...operation, verb: "restart", daemons: restarts });
+  const isInUnit = ({ host }: ConfiguredDaemon) => answerOf(host, cluster.survey)?.runsUnits;
+  await requireRights({ ...operation, verb: "stop", daemons: stopped.filter(isInUnit) });
+  await requireRights({ ...operation, verb: "restart", daemons: restarts.filter(isInUnit) });
 }
 
 /** What would prevent the restarts even after the deployment. The plan's other steps may be a repair. */

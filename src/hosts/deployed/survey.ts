@@ -55,6 +55,7 @@ export interface SurveyedHost {
   readonly identity: string;
   readonly isInstalled: boolean;
   readonly running: ReadonlySet<ConfiguredDaemon["kind"]>;
+  readonly runsUnits: boolean;
   /** Its files, unless they are missing or invalid. */
   readonly current?: Setup;
   /** The files that a rollback would restore. */
@@ -327,6 +328,7 @@ async function interpret(
     identity: `${identity} ${home}`,
     isInstalled: installed === "installed",
     running,
+    runsUnits: textOf("units") !== "",
     current,
     previous: await parseFiles(filesOf("previous"), source),
     inUse,
