@@ -45,9 +45,10 @@ Deno.test({
     const cluster = await Cluster.prepare(network, {
       masters: ["host1:8081", "host2:8081"],
       workers: [],
+      // Not the embedded server: its writes would wait while a deployment flushes the disk that all tests share.
       servers: ["host1"],
       sessionTimeoutMs: 10_000,
-      conf: "masterd.cluster.managed: true\nmasterd.zookeeper.server: embedded\n",
+      conf: "masterd.cluster.managed: true\n",
     });
     await cluster.install([first]);
     const { run, set, daemonsOn, moves } = operate(cluster);
@@ -94,14 +95,6 @@ Deno.test({
         await run(`cp /tmp/good ${MAIN} && sed -i /autopurge/d conf/zoo.cfg`);
       }
       assert.deepEqual(daemons(), before);
-    });
-
-    await step("a deployed zoo.cfg that the embedded server lacks is still found", async () => {
-      const advice = await run("echo maxClientCnxns=77 >>conf/zoo.cfg && ./masterd deploy-cluster");
-      assert.match(advice, /masterd apply --stop/);
-      assert.doesNotMatch(advice, /rolling-restart/);
-      assert.match(await run("./masterd apply", { code: 1 }), /Stop all .* and ZooKeeper/);
-      await run("sed -i /maxClientCnxns=77/d conf/zoo.cfg && ./masterd apply");
     });
 
     await fullStep("a master and two workers are added without a move", async () => {

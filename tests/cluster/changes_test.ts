@@ -44,6 +44,14 @@ Deno.test({
     await run("./masterd start-cluster --wait=120");
     await run("echo 42 | ./masterd state put answer", { on: await cluster.leaderHost(first) });
 
+    await step("a deployed zoo.cfg that the embedded server lacks is still found", async () => {
+      const advice = await run("echo maxClientCnxns=77 >>conf/zoo.cfg && ./masterd deploy-cluster");
+      assert.match(advice, /masterd apply --stop/);
+      assert.doesNotMatch(advice, /rolling-restart/);
+      assert.match(await refused("apply"), /Stop all .* and ZooKeeper/);
+      await run("sed -i /maxClientCnxns=77/d conf/zoo.cfg");
+    });
+
     await step("a deployment names the command for its changes", async () => {
       await run(`echo 'masterd.notify-timeout: 7 s' >>${MAIN}`);
       assert.match(

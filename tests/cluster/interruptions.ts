@@ -54,14 +54,16 @@ export class StateWriter implements AsyncDisposable {
     const id = crypto.randomUUID().slice(0, 8);
     this.#site = site;
     this.#file = join(site.network.shared, `written-${id}`);
+    // A host may get its installation later.
+    const run = quoted(`${site.home}/run`);
     const loop = `until [[ -e ${this.#file}.end ]]; do
       name=w-${id}-$HOSTNAME-$((++count))
       rpc=$(curl -fs -m 5 "http://$HOSTNAME:${port}/api/v1/status" | grep -oP '"rpcPort": ?\\K\\d+' | head -n 1)
-      curl -fs -m 5 -o /dev/null -X PUT -d "$name" -H "Authorization: Bearer $(cat run/*-${port}.token)" \
+      curl -fs -m 5 -o /dev/null -X PUT -d "$name" -H "Authorization: Bearer $(cat ${run}/*-${port}.token)" \
         "http://$HOSTNAME:$rpc/rpc/v1/leaderships/current/state/$name" && echo "$name" >>${this.#file}
       sleep 0.3
     done 2>/dev/null`;
-    this.#loops = Promise.allSettled(hosts.map((host) => site.run(host, loop, { limitS: 3600 })));
+    this.#loops = Promise.allSettled(hosts.map((host) => host.run(loop, { limitS: 3600 })));
   }
 
   /** Waits for one more acknowledgement, and asserts that the cluster has all entries. Returns their number. */
