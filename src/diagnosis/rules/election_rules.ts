@@ -45,8 +45,8 @@ export const ELECTION_RULES: readonly Rule[] = [
   }),
   rule({
     name: "merged-clusters",
-    // A leader that is being replaced has the new conf/masters before it hands over.
-    traits: ["needs-operator", "handover"],
+    // A leader that is being replaced has the new conf/masters before it hands over. That of another cluster lists itself.
+    traits: ["needs-operator", "own-handover"],
     severity: "critical",
     when: (snapshot) => unlisted(snapshot).find(({ name }) => name === leaderName(snapshot)),
     sentence: ({ name }, { clusterId, masters }) =>

@@ -25,6 +25,7 @@ export interface Finding {
  * - `requested`: an operator has asked for this state, for as long as it lasts.
  * - `rollout`: it occurs while a change reaches the hosts one after the other, also with other tools.
  * - `handover`: it is critical, but normal while an operation replaces a leader or a job.
+ * - `own-handover`: like `handover`, but only if the leader itself has found it.
  * - `unplanned`: no operation causes this warning. Others make the operation fail if they last, and are reported then.
  * - `no-zookeeper`, `isolation`: the alarm of a master that reaches nobody, and the critical findings that follow it.
  * - `names-nodes`: its sentence names the failed nodes, so a further one is a change.
@@ -38,6 +39,7 @@ export type Trait =
   | "requested"
   | "rollout"
   | "handover"
+  | "own-handover"
   | "unplanned"
   | "no-zookeeper"
   | "isolation"

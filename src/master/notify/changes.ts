@@ -240,7 +240,8 @@ export class ChangeDetector {
     const isRepair = verdict.severity === "critical" && !verdict.isPlanned && isOut(service);
     const isMoving = isOperating && !isRepair;
     const before = { wasPlanned: verdict.isPlanned ?? false, warned: warnedOf(verdict) };
-    const circumstances = { ...before, isOperating: isMoving, now };
+    const isLeading = leadership.kind === "own";
+    const circumstances = { ...before, isOperating: isMoving, isLeading, now };
     if (!this.#work.explains({ findings, problems, rules }, circumstances)) return false;
     const isStopped = findings?.some(({ name }) => name === "program-stopped") ?? false;
     return isMoving || leadership.kind !== "none" && (isStopped || !isOut(service));

@@ -28,6 +28,8 @@ interface Troubles {
 
 interface Circumstances {
   isOperating: boolean;
+  /** Whether the master that has the findings leads. */
+  isLeading: boolean;
   /** Whether the last event was about planned work. Its end is planned, too. */
   wasPlanned: boolean;
   /** What operators have been warned of. It does not make planned work a warning. */
@@ -43,7 +45,7 @@ export class PlannedWork {
   /** Call it for each observation. */
   explains(
     { findings = [], problems, rules = RULES }: Troubles,
-    { isOperating, wasPlanned, warned, now }: Circumstances,
+    { isOperating, isLeading, wasPlanned, warned, now }: Circumstances,
   ): boolean {
     const all = findings.filter(({ severity }) => severity !== "ok");
     const fresh = all.filter((one) =>
@@ -66,7 +68,7 @@ export class PlannedWork {
     return isRecent(this.#disturbedSince) &&
       others.every(({ name, severity }) =>
         severity === "critical"
-          ? hasTrait(rules, name, "handover")
+          ? hasTrait(rules, name, "handover") || isLeading && hasTrait(rules, name, "own-handover")
           : !hasTrait(rules, name, "unplanned")
       );
   }

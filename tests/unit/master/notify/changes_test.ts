@@ -378,3 +378,12 @@ Deno.test("planned work does not shorten the time for which another problem must
   assert.deepEqual(severities(events), ["info"]);
   assert.deepEqual(see(both, 6), ["warning-masters-missing"]);
 });
+
+Deno.test("an operation excuses an unlisted leader only if that leader has the same list", () => {
+  const unlisted = { ...verdict("merged-clusters", "critical"), isOperating: true };
+  const ofAnother = { ...unlisted, leadership: { kind: "other", leader: leader("a") } } as const;
+  assert.deepEqual(observer()(ofAnother, 6), ["critical-merged-clusters"]);
+  const see = observer();
+  assert.deepEqual(see(unlisted, 60), []);
+  assert.deepEqual(see({ ...unlisted, isOperating: false }, 6), ["critical-merged-clusters"]);
+});
