@@ -40,7 +40,17 @@ export async function readAddedHost(
     await zk.sync(path, { signal });
     return await orGone(zk.getData(path, { signal }));
   }, { signal });
-  return node && (tryParse(AddedHost, parseObject(node.data)) ?? {});
+  return node && decodeAddedHost(node.data);
+}
+
+/** A record that cannot be read still says that the host was added. */
+export function decodeAddedHost(data: Uint8Array): AddedHost {
+  const { format, ...record } = parseObject(data);
+  return format === FORMAT && tryParse(AddedHost, record) || {};
+}
+
+export function encodeAddedHost(record: AddedHost): Uint8Array {
+  return encodeJson({ format: FORMAT, ...record });
 }
 
 /** Deletes the record if `record` is undefined. */
@@ -52,7 +62,7 @@ export async function writeAddedHost(
   const path = pathOf(host, layout);
   await retryOnConnectionLoss(async () => {
     if (record === undefined) return void await orGone(zk.delete(path, { signal }));
-    const data = encodeJson({ format: FORMAT, ...record });
+    const data = encodeAddedHost(record);
     await zk.createPath(layout.addedHosts, { acl, signal });
     await zk.create(path, data, { acl, signal }).catch((error) => {
       if (!isZkError(error, "NodeExists")) throw error;

@@ -110,7 +110,8 @@ export class FirstFiles {
 
   /**
    * Whether these originals need no operator: the cluster has begun with the same files, or with those of a chosen
-   * host, or this host had them when it was added. That is recorded, so it outlasts the choice, and ends if somebody changes the files.
+   * host, or this host had them when it was added. That is recorded, so it outlasts the choice, and ends if
+   * somebody changes the files.
    */
   async isSuperseded(
     path: LocalPath,

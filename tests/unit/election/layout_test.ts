@@ -18,6 +18,7 @@ Deno.test("electionLayout() matches Flink since 1.15, with masterd's nodes besid
       masters: "/flink/cluster_one/masterd/program/masters",
     },
     maintenance: "/flink/cluster_one/masterd/maintenance",
+    addedHosts: "/flink/cluster_one/masterd/added-hosts",
     digestKey: "/flink/cluster_one/masterd/digest-key",
     drbd: "/flink/cluster_one/masterd/drbd",
     terms: "/flink/cluster_one/masterd/terms",
