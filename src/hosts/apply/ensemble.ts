@@ -279,7 +279,7 @@ async function planRolling(
 /** The leaving servers whose hosts answer. Throws if one runs that cannot be stopped. */
 async function findLeaving(
   { leaving, joining }: RollingChange,
-  { cluster: { survey, listed }, operation, running, former }: Situation & { former: ZooCfg },
+  { cluster: { survey, listed }, operation, running }: Situation,
 ): Promise<ServerDaemon[]> {
   const found: ServerDaemon[] = [];
   for (const seat of leaving) {
@@ -288,7 +288,8 @@ async function findLeaving(
     const heir = listed.servers.find(({ id }) => id === seat.id);
     const isHeirRunning = joining.some((one) => has(running, one));
     if (answer === undefined && !isHeirRunning) {
-      await requireSilence(seat, { ...operation, zooCfg: former });
+      const { zooCfg } = running.find(({ view }) => has(view, seat))!;
+      await requireSilence(seat, { ...operation, zooCfg });
     }
     // The former name may now lead to the new host.
     const isHeir = heir && answerOf(heir.host, survey)?.identity === answer?.identity;

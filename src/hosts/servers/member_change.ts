@@ -53,13 +53,21 @@ export function planMemberChange(
   const behind = running.filter(({ view }) => !isSameList(view, wanted));
   const former = behind[0]?.view;
   if (former === undefined) return { kind: "none" };
-  if (behind.some(({ view }) => !isSameList(view, former))) {
+  const joining = without(wanted, former);
+  // If a successor is lost before all servers know it, the lists differ only in the host of the ID that moves again.
+  const isLikeFormer = ({ view }: RunningServer): boolean =>
+    isSameList(view, former) ||
+    [view, former].every((list) =>
+      idsOf(list) === idsOf(wanted) && isSameList(without(wanted, list), joining)
+    );
+  if (!behind.every(isLikeFormer)) {
     const reason = "the ZooKeeper servers have not completed an earlier change of conf/zoo.cfg. " +
       "Apply that one first";
     return { kind: "unsafe", former, reason };
   }
-  const [leaving, joining] = [without(former, wanted), without(wanted, former)];
-  const [gone, come] = [votersOf(leaving), votersOf(joining)];
+  const leaving = behind.flatMap(({ view }) => without(view, wanted))
+    .filter((seat, index, all) => !has(all.slice(0, index), seat));
+  const [gone, come] = [votersOf(without(former, wanted)), votersOf(joining)];
   if (gone.length > 1 || come.length > 1) {
     const reason = "the old and the new ZooKeeper servers could form two quorums. " +
       "Add, replace or remove one server at a time";
@@ -92,6 +100,10 @@ function without(seats: readonly Seat[], others: readonly Seat[]): Seat[] {
 
 function votersOf(seats: readonly Seat[]): Seat[] {
   return seats.filter(({ isObserver }) => !isObserver);
+}
+
+function idsOf(seats: readonly Seat[]): string {
+  return seats.map(({ id }) => id).sort().join();
 }
 
 /** Other ports or another role need only a rolling restart. */

@@ -32,6 +32,12 @@ Deno.test("a server stops before another host takes its ID", () => {
   assert.equal(summary("1d 2b 3c", { "1a 2b 3c": "3c", "1d 2b 3c": "1d 2b" }), "first 3");
 });
 
+Deno.test("a successor that is lost halfway can be replaced", () => {
+  const running = { "1a 2b 3c": "3c", "1d 2b 3c": "2b" };
+  assert.equal(summary("1e 2b 3c", running), "first 32");
+  assert.deepEqual((plan("1e 2b 3c", running) as RollingChange).leaving, seats("1a 1d"));
+});
+
 Deno.test("a server that gets a new ID keeps the quorum during the first restart", () => {
   assert.equal(summary("4a 2b 3c", { "1a 2b 3c": "1a 2b 3c" }), "after-one 23");
   assert.equal(summary("4a 2b 3c", { "1a 2b 3c": "3c", "4a 2b 3c": "2b" }), "after-one 3");
