@@ -103,7 +103,7 @@ async function add(call: Call): Promise<void> {
 }
 
 /** The record comes first, because the edit deletes from conf what a repetition must know of a replaced host. */
-async function begin({ files, record }: Edit, call: Call): Promise<void> {
+async function begin({ files, record, isNewMachine }: Edit, call: Call): Promise<void> {
   const { host: { host }, configuration: { zookeeper } } = call;
   const before = await readRecord(call);
   const write = (record: AddedHost | undefined) =>
@@ -112,7 +112,9 @@ async function begin({ files, record }: Edit, call: Call): Promise<void> {
   await inElection(call, async (zk, request) => {
     await recordAction(zk, "add-host", { zookeeper, detail: request.name, signal: request.signal });
     // The entry was meant for a former machine with that name.
-    if (record.replaces !== undefined) await leaveMaintenance(zk, formatHost(host), request);
+    if (record.replaces !== undefined && isNewMachine) {
+      await leaveMaintenance(zk, formatHost(host), request);
+    }
   });
   await applyEdit(files, { ...call, onRefusal: () => write(before) });
 }

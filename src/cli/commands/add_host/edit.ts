@@ -31,6 +31,8 @@ export interface Edit {
   /** Those that change. There are none if the host keeps the name of the one that it replaces. */
   readonly files: readonly GeneratedFile[];
   readonly record: AddedHost;
+  /** Whether the machine is not yet part of the cluster, under any name. */
+  readonly isNewMachine: boolean;
   readonly addsMaster: boolean;
   readonly changesServers: boolean;
 }
@@ -85,8 +87,9 @@ async function check(
     await requireDeployable(others, { ...operation, calls: new HostCalls(operation) });
   }
   const found = await checkAddition(draft, { ...operation, request, configuration, old, context });
+  const hasSameName = former !== undefined && includes([former], host);
   const addsMaster = includes(placement.masters, host) &&
-    (former !== undefined || !includes(old.masters, host));
+    (hasSameName || !includes(old.masters, host));
   const isVirtual = addsMaster && found?.virtualization !== "none";
   const implied = isVirtual
     ? fenceFallback(placement.settings, old.settings, { arePhysical: false, hasNewMaster: true })
@@ -97,6 +100,7 @@ async function check(
       replaces: hostLine({ ...former, priority: undefined }),
       serverId: serverOn(former.host, old)?.id,
     },
+    isNewMachine: hasSameName || !includes(hostsIn(old), host),
     addsMaster,
     changesServers,
   };

@@ -10,8 +10,8 @@ import { poll } from "../../../base/async/delay.ts";
 import { printable } from "../../../base/text/printable.ts";
 import { formatHost } from "../../../config/values/host_port.ts";
 import { type AddedHost, readAddedHost, writeAddedHost } from "../../../election/added_hosts.ts";
-import { findMaintenance } from "../../../election/maintenance.ts";
-import { readMaintenanceState } from "../../../election/maintenance_change.ts";
+import { findMaintenance, isRemoval } from "../../../election/maintenance.ts";
+import { leaveMaintenance, readMaintenanceState } from "../../../election/maintenance_change.ts";
 import { filesOf, refusal, renumberServer, serverOn } from "../../../hosts/addition/placement.ts";
 import { type SurveyedHost, surveyHosts } from "../../../hosts/deployed/survey.ts";
 import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
@@ -94,7 +94,16 @@ export async function concludeReplacement(call: Call): Promise<void> {
     ));
     await applyEdit(await filesOf(renumberServer(server.id, old), old), call);
   }
-  await inElection(call, (zk, request) => writeAddedHost(zk, { host, record: {} }, request));
+  await inElection(call, async (zk, request) => {
+    // No work is left on that host. A removal entry stays, because it bars a host that was not reached.
+    const name = formatHost(former.host);
+    const { entries } = await readMaintenanceState(zk, request);
+    const own = entries.filter((entry) => findMaintenance([{ name }], entry.name));
+    if (own.length > 0 && !own.some(isRemoval) && !includes([former], call.host)) {
+      await leaveMaintenance(zk, name, request);
+    }
+    await writeAddedHost(zk, { host, record: {} }, request);
+  });
 }
 
 /** Whether the host answers, runs no server, and has files with which it starts none. */
