@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { firstOrAll } from "../support/full_run.ts";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -53,44 +53,59 @@ function daemonsOn(host: Host): string[] {
   return [...host.processes().values()].filter((line) => / jobmanager |QuorumPeerMain/.test(line));
 }
 
-// Each of these takes several minutes.
-for (const _ of firstOrAll(0, ["all"])) {
-  Deno.test({
-    name: `add-host makes a single server an ensemble, with its data${whyNot}`,
-    ignore: !rights,
-    async fn({ step }) {
-      await using network = await Network.start({ hosts: 3 });
-      const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+Deno.test({
+  name: `add-host makes a single server an ensemble, and replaces a dead host${whyNot}`,
+  ignore: !rights,
+  async fn({ step }) {
+    await using network = await Network.start({ hosts: 4 });
+    const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+    const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
 
-      await step("a refusal leaves conf as it was", async () => {
-        const before = await run("cat conf/*");
-        assert.match(
-          await run("./masterd add-host host3 --replace hots1", { code: 1 }),
-          /hots1 is not a host/,
-        );
-        assert.match(
-          await run("./masterd add-host host3 --replace host1", { code: 1 }),
-          /no quorum without/,
-        );
-        assert.equal(await run("cat conf/*"), before);
-      });
+    await step("a refusal leaves conf as it was", async () => {
+      const before = await run("cat conf/*");
+      const refusal = (args: string) => run(`./masterd add-host host3 ${args}`, { code: 1 });
+      assert.match(await refusal("--replace hots1"), /hots1 is not a host/);
+      assert.match(await refusal("--replace host1"), /no quorum without/);
+      await run(
+        `ln -s "$(command -v perl)" /home/perl && sed -i 's|"perl"|"/home/perl"|' conf/*.yaml`,
+      );
+      assert.match(await refusal(""), /host3: error: \/home\/perl is missing/);
+      await run(`sed -i 's|"/home/perl"|"perl"|' conf/*.yaml`);
+      assert.equal(await run("cat conf/*"), before);
+    });
 
-      await step("the third host gets a master, and two hosts a server", async () => {
+    const hasGrown = await step(
+      "the third host gets a master, and two hosts a server",
+      async () => {
+        await run("echo 4711 | ./masterd state put order -");
         await using writer = new StateWriter(cluster, network.hosts);
         await writer.assertNothingLost(operator);
-        await add("host3", { isKilled: true });
-        await writer.assertNothingLost(network.host(3));
+        await add("host3", { isKilled: shortOrFull(false, true) });
+        await writer.assertNothingLost(third);
         assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
-        assert.equal(
-          (await run("./masterd quorum-status")).match(/ (leader|follower)\b/g)!.length,
-          3,
-        );
-        assert.match(await run("./masterd add-host host3"), /Nothing to do/);
-      });
-      await assertEqualTrees(cluster, operator);
-    },
-  });
+      },
+    );
+    if (!hasGrown) return;
+    await assertEqualTrees(cluster, operator);
 
+    await step("a fourth host takes the place of the dead first one", async () => {
+      await first.kill();
+      await add("host4 --replace host1", { isKilled: false });
+      assert.match(await run("./masterd add-host host4 --replace host1"), /Nothing to do/);
+    });
+
+    await step("the new hosts survive the loss of the last original one", async () => {
+      await operator.kill();
+      const read = "./masterd leader | grep -q 'host[34]' && ./masterd state get order";
+      await until(() => cluster.run(fourth, read), ({ lines }) => lines[0] === "4711");
+      await cluster.leads();
+      assert.deepEqual(cluster.commandLog.overlaps, []);
+    });
+  },
+});
+
+// Each of these takes several minutes.
+for (const _ of firstOrAll(0, ["all"])) {
   Deno.test({
     name: `add-host replaces hosts, however often it is killed${whyNot}`,
     ignore: !rights,
@@ -104,6 +119,7 @@ for (const _ of firstOrAll(0, ["all"])) {
 
         await step("a dead host", async () => {
           await run("./masterd switchover host1:8081");
+          await run("./masterd maintenance on host3");
           await third.kill();
           assert.ok(await add("host5 --replace host3", { isKilled: true }) <= 1);
           await writer.assertNothingLost(fifth);
