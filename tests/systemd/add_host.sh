@@ -24,7 +24,7 @@ create_hosts() {
     root="${hosts_dir}/${n}/root"
     for name in "${SERVICES[@]}"; do echo "package${n}" | install -D /dev/stdin "${root}/srv/${name}/data"; done
     install -m 666 /dev/null "${root}/notified"
-    install /dev/stdin "${root}/usr/local/bin/notify" <<<$'#!/bin/sh\necho "$MASTERD_SEVERITY $MASTERD_CLUSTER_ID $MASTERD_MESSAGE" >>/notified'
+    install /dev/stdin "${root}/usr/local/bin/notify" <<<$'#!/bin/sh\necho "$MASTERD_SEVERITY $(date +%T) $MASTERD_CLUSTER_ID $MASTERD_MESSAGE" >>/notified'
     install /dev/stdin "${root}/usr/local/bin/serve" <<'END'
 #!/bin/bash
 echo "daemon off; pid /tmp/$1.pid; error_log stderr; events {} http { access_log off;
@@ -47,8 +47,9 @@ create_service() { # NAME INIT_ARGUMENT...
 }
 
 watch_as_client() { # NAME
+  local answer
   while [[ -e "${hosts_dir}/watching" ]]; do
-    answer_of "$1" || true
+    if answer="$(answer_of "$1")"; then echo "${EPOCHREALTIME} ${answer}"; fi
     sleep 0.1
   done >"${hosts_dir}/answers-$1"
 }
@@ -79,7 +80,9 @@ replacement() {
   rm "${hosts_dir}/watching"
   wait "${clients[@]}"
   for name in "${SERVICES[@]}"; do
-    uniq "${hosts_dir}/answers-${name}" | tee "${OUTPUT}"
+    awk 'NR > 1 && $1 - last > 1 { printf "no answer for %.1f s until %d\n", $1 - last, $1 } { last = $1 }' \
+      "${hosts_dir}/answers-${name}"
+    cut -d ' ' -f 2- "${hosts_dir}/answers-${name}" | uniq | tee "${OUTPUT}"
     [[ "$(wc -l <"${OUTPUT}")" == 2 && "$(grep -c ' package1$' "${OUTPUT}")" == 2 ]]
   done
   grep -hs '^info ' "${hosts_dir}"/*/root/notified
