@@ -126,6 +126,14 @@ retirement() {
   follow "masterd start-cluster"
 }
 
+lost_host() {
+  power_off 3
+  start_hosts 4
+  finds host-down
+  advice="${advice/NEW/host4}"
+  follow "masterd add-host" host3
+}
+
 # Each host has a second link for the virtual IP address.
 start_hosts() { # N...
   local n
@@ -145,7 +153,7 @@ enter "masterd init host1 host2 host3 --no-secure --no-workers --failover-time 2
 enter masterd install-units
 is_well
 for row in ${ROWS:-drift crashing_server full_volume connection_limit no_link outdated_unit lone_survivor \
-  unlisted_standby unlisted_leader removed_master retirement}; do
+  unlisted_standby unlisted_leader removed_master retirement lost_host}; do
   "${row}"
   is_well
   echo "ok: ${row}"

@@ -44,7 +44,7 @@ export const TABLE: Table = {
     "systemd/advice.sh": [
       ...["configuration-differs", "connections-exhausted", "failsafe-forced", "merged-clusters"],
       ...["removed-master", "servers-missing", "unlisted-masters", "virtual-ip-unusable"],
-      ...["zookeeper-disk", "unit-outdated"],
+      ...["zookeeper-disk", "unit-outdated", "host-down"],
     ],
   },
   withoutCommand: `
@@ -54,7 +54,7 @@ export const TABLE: Table = {
     failsafe-active files-left-behind files-near-limit files-unrestorable
     files-incomplete files-not-compared files-permissions files-restless
     foreign-candidates foreign-leader
-    host-check-failing host-down host-trouble leader-unreadable maintenance-ignored masters-busy
+    host-check-failing host-trouble leader-unreadable maintenance-ignored masters-busy
     masters-disconnected masters-unreachable missing-protection name-service no-lines
     port-range-full program-starting run-directory servers-alone state-unreadable
     storage-unreachable virtual-ip-conflict web-ui-port-taken well workers-delayed workers-rejected
