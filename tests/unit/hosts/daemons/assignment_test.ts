@@ -80,7 +80,7 @@ Deno.test("a restored or renamed host starts its daemons if their name leads to 
 
 Deno.test("a copy that conf does not list starts no daemon", async () => {
   for (const daemon of ALL) {
-    assert.match(await outcomeOf(daemon, COPY), /^fails: .*written for two.*start-cluster/);
+    assert.match(await outcomeOf(daemon, COPY), /^fails: .*written for two.*masterd apply/);
     assert.match(await outcomeOf(daemon, { ...COPY, machine: "a" }), /^retries/);
     assert.match(await outcomeOf(daemon, { ...COPY, dns: {} }), /^retries/);
     assert.match(await outcomeOf(daemon, { ...COPY, dns: { two: ["127.0.1.1"] } }), /^retries/);
