@@ -45,16 +45,17 @@ Deno.test({
     const cluster = await Cluster.prepare(network, {
       masters: ["host1:8081", "host2:8081"],
       workers: [],
+      // Not the embedded server: its writes would wait while a deployment flushes the disk that all tests share.
       servers: ["host1"],
       sessionTimeoutMs: 10_000,
-      conf: "masterd.cluster.managed: true\nmasterd.zookeeper.server: embedded\n",
+      conf: "masterd.cluster.managed: true\n",
     });
     await cluster.install([first]);
     const { run, set, daemonsOn, moves } = operate(cluster);
     const daemons = () => network.hosts.flatMap(daemonsOn);
     const fullStep = (name: string, fn: () => Promise<void>) =>
       step({ name, fn, ignore: shortOrFull(true, false) });
-    await run("./masterd apply");
+    assert.match(await run("./masterd apply"), /Clients notice: the service starts/);
     await using writer = new StateWriter(cluster, network.hosts);
 
     await step("a timeout is reloaded", async () => {

@@ -45,6 +45,7 @@ interface Situation {
   /** The hosts whose daemons already have the edit. */
   current?: Host[];
   stoppedMaster?: Host;
+  inMaintenance?: Host;
   surplus?: Surplus[];
 }
 
@@ -57,7 +58,7 @@ async function plan(edit: Edit, situation: Situation = {}): Promise<Step[]> {
   const options = { ...SOURCE, role: "master", masterHosts: [] } as const;
   const daemons = await Promise.all(
     [...servers, ...masters].map(async (daemon): Promise<ObservedDaemon> => {
-      const common = { daemon, isInMaintenance: false };
+      const common = { daemon, isInMaintenance: daemon.host === situation.inMaintenance };
       if (daemon.kind === "master" && daemon.host === stoppedMaster) {
         return { ...common, state: "stopped", changes: [] };
       }
@@ -110,6 +111,13 @@ Deno.test("planSteps() never lets a master assume shorter ticks than a server ha
   );
 });
 
+Deno.test("findWork() skips a host in maintenance, but not for a change of the ticks", async () => {
+  const situation = { inMaintenance: C };
+  assert.match((await plan({ [COMMAND]: "new" }, situation))[0]!.text, /masters on a and b,/);
+  await assert.rejects(plan(ticks(800), situation), /all servers need .* maintenance off c\.$/);
+  await assert.rejects(plan(ticks(2000), situation), /all masters need/);
+});
+
 Deno.test("planSteps() lets the servers grant a session before a master asks for it", async () => {
   const long = { [SESSION]: "40 s", "zoo.cfg": "maxSessionTimeout=40000" };
   assert.equal(await outline(long), "Restart server, Restart master");
@@ -151,4 +159,13 @@ Deno.test("planSteps() moves the service once if its leader is removed", async (
   const steps = await plan(edit, { surplus: [{ ...standby, leader }] });
   assert.deepEqual(steps.map(({ effect }) => effect !== undefined), [false, false, true]);
   assert.match(steps[2]!.text, /remove master d:1/);
+});
+
+Deno.test("planSteps() announces what the clients of a removed worker notice", async () => {
+  const daemons = [{ kind: "worker", host: D, instance: 0 } as const];
+  const surplus = [{ host: D, isReached: true, daemons, keepsOthers: false, mayLead: false }];
+  const effectWith = async (before: Edit) => (await plan({}, { before, surplus }))[0]!.effect;
+  assert.equal(await effectWith({}), undefined);
+  const before = { "masterd.jobmanager.address": "5432", "masterd.taskmanager.forward": "6432" };
+  assert.match((await effectWith(before))!, /forwarded ports end/);
 });
