@@ -1,6 +1,7 @@
 /**
  * Runs all benchmarks, or only the one named by the argument: `state`, `storage`, `cluster`, `status`,
- * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint`, `workers`, `apply` or `versions`.
+ * `failover`, `runtime`, `relay`, `tls`, `quorum`, `lost-host`, `footprint`, `workers`, `apply`, `commands`
+ * or `versions`.
  * The ZooKeeper clients are measured on the same server in alternating rounds, so that
  * other load on the machine affects them equally.
  */
@@ -11,6 +12,7 @@ import { NativeClient } from "./clients/native_client.ts";
 import { openMasterdClient } from "./clients/masterd_client.ts";
 import { openNodeZooKeeperClient } from "./clients/node_zookeeper_client.ts";
 import { printClusterStarts } from "./cluster/run.ts";
+import { printCommands } from "./commands/run.ts";
 import { compareWithFirst } from "./comparison.ts";
 import { measureDaemon } from "./daemon.ts";
 import { printPhases } from "./failover/phases.ts";
@@ -84,6 +86,7 @@ const ROWS: readonly Row[] = [
 
 async function main(): Promise<void> {
   if (Deno.args[0] === "versions") return await printVersions(Deno.args.slice(1));
+  if (Deno.args[0] === "commands") return await printCommands(Deno.args.slice(1));
   if (Deno.args[0] === "lost-host") return await printLostHost(Deno.args.slice(1));
   if (Deno.args[0] === "footprint") return await printFootprint(Deno.args.slice(1));
   if (Deno.args[0] === "workers") {

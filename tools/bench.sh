@@ -33,8 +33,8 @@ main() {
   fi
   "${tools}/zookeeper.sh" ensure
   "${tools}/apt.sh" /usr/sbin/sshd=openssh-server ssh=openssh-client ip=iproute2 curl=curl openssl=openssl /usr/sbin/keepalived=keepalived
-  [[ "${1:-}" == @(lost-host|footprint|versions|workers|storage|apply) ]] || install_clients
-  [[ "${1:-}" != versions || "$*" == *"--only plain"* ]] || (cd -- "${tools}/.." && tests/systemd/image.sh)
+  [[ "${1:-}" == @(lost-host|footprint|versions|workers|storage|apply|commands) ]] || install_clients
+  [[ "${1:-}" != @(versions|commands) || "$*" == *"--only plain"* ]] || (cd -- "${tools}/.." && tests/systemd/image.sh)
   exec "${tools}/deno.sh" run --allow-all "${tools}/../bench/run.ts" "$@"
 }
 

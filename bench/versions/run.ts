@@ -2,12 +2,11 @@
 import { setTimeout as sleep } from "node:timers/promises";
 import { parseArgs } from "node:util";
 import { success } from "../../tests/support/hosts/namespaces.ts";
-import { TestProcess } from "../../tests/support/process.ts";
 import { measurePhases } from "../failover/phases.ts";
+import { ScriptCluster } from "../script_cluster.ts";
 import { formatSeries, type Series } from "../table.ts";
 
 const CLUSTER_SCRIPT = new URL("units_cluster.sh", import.meta.url).pathname;
-const ANSWER_LIMIT_MS = 300_000;
 const SETTLE_MS = 1000;
 /** A multiple of the intervals of a master's periodic checks. */
 const IDLE_S = 10;
@@ -59,11 +58,11 @@ async function measureUnits(
   runs: number,
 ): Promise<Map<string, Series>> {
   await using stack = new AsyncDisposableStack();
-  const clusters = new Map<string, UnitsCluster>();
+  const clusters = new Map<string, ScriptCluster>();
   for (const { name, tarball, program } of versions) {
     const help = await new Deno.Command(program, { args: ["install-units", "--help"] }).output();
     if (!help.success) continue;
-    const cluster = stack.use(new UnitsCluster(tarball));
+    const cluster = stack.use(new ScriptCluster(CLUSTER_SCRIPT, tarball));
     await cluster.answer();
     clusters.set(name, cluster);
   }
@@ -86,34 +85,4 @@ async function measureUnits(
     "kill -9 to next command, ms": crashMs,
     "idle leader, % of a core": idlePercent,
   }]));
-}
-
-/** A running units_cluster.sh. */
-class UnitsCluster implements AsyncDisposable {
-  readonly #script: TestProcess;
-  #number = 0;
-
-  constructor(tarball: string) {
-    const args = ["--net", "--mount", CLUSTER_SCRIPT, tarball];
-    this.#script = TestProcess.start("unshare", { args });
-  }
-
-  async ask(request: string): Promise<number> {
-    this.#number++;
-    await this.#script.writeLine(request);
-    return await this.answer();
-  }
-
-  async answer(): Promise<number> {
-    const pattern = new RegExp(`^${this.#number}: (\\d+)$`);
-    const { text } = await this.#script.waitForLine((line) => pattern.test(line), {
-      limitMs: ANSWER_LIMIT_MS,
-    });
-    return Number(pattern.exec(text)![1]);
-  }
-
-  /** After SIGKILL, the hosts would keep running. */
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#script.stop();
-  }
 }
