@@ -161,9 +161,16 @@ async function readEntry(
   }
 }
 
+const READ_BYTES = 512 * 1024;
+
 export async function sha256Of(path: string): Promise<string> {
   const hash = createHash("sha256");
-  for await (const bytes of (await Deno.open(path)).readable) hash.update(bytes);
+  using file = await Deno.open(path);
+  // A stream allocates each of its small chunks, which takes twice as long as the checksum itself.
+  const buffer = new Uint8Array(READ_BYTES);
+  for (let count; (count = await file.read(buffer)) !== null;) {
+    hash.update(buffer.subarray(0, count));
+  }
   return hash.digest("hex");
 }
 

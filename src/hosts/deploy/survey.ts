@@ -53,6 +53,14 @@ const ENTRIES = `find {,versions/*/}{${PARTS}} current previous versions version
 const EXECUTABLES =
   `find /proc/[0-9]*/ -maxdepth 1 -name exe -printf '%H\\0%l\\0' 2>/dev/null || true`;
 
+/**
+ * OpenSSL uses the instructions that processors have for SHA-256, and is five times as fast as a sha256sum without it,
+ * such as that of Debian 12. Older versions reject these arguments.
+ */
+const CHECKSUM_PROGRAM =
+  "$(openssl dgst -sha256 -r -- /dev/null | grep -q '^e3b0c442[0-9a-f]* \\*/dev/null$' && " +
+  "echo openssl dgst -sha256 -r || echo sha256sum)";
+
 export async function readLayout(session: ShellSession): Promise<Layout> {
   const [home = "", identity = "", writable, space = ""] = (await session.run(fileSystemScript))
     .split(
@@ -75,9 +83,7 @@ export async function readLayout(session: ShellSession): Promise<Layout> {
 }
 
 export async function readInventory(session: ShellSession, manifest: Manifest): Promise<Inventory> {
-  const sumsOf = async (paths: string[]) =>
-    parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
-  const sums = await sumsOf(manifest.files.map(({ path }) => path));
+  const sums = await sumsOf(session, manifest.files.map(({ path }) => path));
   const older = manifest.files.filter(({ path, sha256 }) => sums.get(path) !== sha256)
     .map(({ path }) => `previous/${path}`);
   const paths = [...manifest.directories, ...manifest.files].map(({ path }) => path);
@@ -88,7 +94,7 @@ export async function readInventory(session: ShellSession, manifest: Manifest): 
   done`;
   const files = await session.rows<[string, string]>(find, 2);
   return {
-    sums: new Map([...sums, ...await sumsOf(older)]),
+    sums: new Map([...sums, ...await sumsOf(session, older)]),
     modes: new Map(await session.rows<[string, string]>(ifPresent(stat), 2)),
     files: new Map(files.map(([path, link]) => [path, link || undefined])),
     deployed: await readRecordedSums(session, "current"),
@@ -117,7 +123,7 @@ export async function readSums(
     ifPresent(forPaths("stat --printf='%n\\0'", paths)),
     1,
   );
-  const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
+  const sums = await sumsOf(session, paths);
   return new Map(existing.map(([path]) => [path, sums.get(path) ?? "unreadable"]));
 }
 
@@ -128,7 +134,7 @@ export async function readChangedFiles(
 ): Promise<string[]> {
   const records = await readSumFiles(session);
   const paths = [...replacements.keys()];
-  const sums = parseSums(await session.run(ifPresent(forPaths("sha256sum", paths))));
+  const sums = await sumsOf(session, paths);
   return [...sums].filter((sum) =>
     replacements.get(sum[0]) !== sum[1] && !records.includes(formatSums([sum]))
   )
@@ -147,6 +153,14 @@ export async function readProcesses(session: ShellSession): Promise<HostProcess[
       command: /masterd ([a-z-]+)( [\d,-]+)?$/.exec(program)?.[1] ?? command,
     }
   ));
+}
+
+/** Leaves out the files that are missing or unreadable. */
+async function sumsOf(
+  session: ShellSession,
+  paths: readonly string[],
+): Promise<Map<string, string>> {
+  return parseSums(await session.run(ifPresent(forPaths(CHECKSUM_PROGRAM, paths))));
 }
 
 /** Runs a command in the installation directory, and ignores missing files. */
