@@ -4,7 +4,7 @@ import { randomBytes, randomInt } from "node:crypto";
 import { resolve } from "node:path";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { NodeStatus } from "../../src/api/status.ts";
-import { memoryOptions } from "../../src/hosts/daemons/apache_zookeeper.ts";
+import { memoryOptions } from "../../src/hosts/daemons/java_command.ts";
 import { MasterdHome } from "../../tests/support/daemons/masterd_home.ts";
 import { StateApiClient, TOKEN } from "../../tests/support/daemons/state_api.ts";
 import { freePort } from "../../tests/support/ports.ts";

@@ -24,16 +24,23 @@ type ServerFacts = Pick<
   "serverProblems" | "remoteServerProblems" | "localServerNotes" | "closedPorts" | "nameProblems"
 >;
 type Call = LocalCall & { commandOf?: typeof masterdCommand };
+type Answer = { problem?: string; note?: string };
 
-export async function checkServers(cluster: ClusterSnapshot, call: Call): Promise<ServerFacts> {
+/** Begins with the checks that do not depend on the snapshot, while that is being collected. */
+export async function checkServers(
+  collecting: Promise<ClusterSnapshot>,
+  call: Call,
+): Promise<ServerFacts> {
   const { context, configuration, signal } = call;
-  const remote = await untestedServers(cluster, call);
   const operation = operationFor(context, { configuration, signal });
-  const [{ serverProblems, localServerNotes = [] }, repeated, ...answers] = await Promise.all([
-    checkLocalServers(call),
-    repeatHostChecks(cluster, { ...operation, configuration, hasOwnMasters: !context.flink }),
-    ...remote.map((server) => inspectRemoteServer(server, call)),
-  ]);
+  const [cluster, { serverProblems, localServerNotes = [] }, repeated, answers] = await Promise.all(
+    [
+      collecting,
+      checkLocalServers(call),
+      repeatHostChecks(collecting, { ...operation, configuration, hasOwnMasters: !context.flink }),
+      collecting.then((cluster) => inspectRemoteServers(cluster, call)),
+    ],
+  );
   const { closedPorts, nameProblems, unchecked } = repeated;
   const [reason] = unchecked.values();
   return {
@@ -46,9 +53,7 @@ export async function checkServers(cluster: ClusterSnapshot, call: Call): Promis
     ],
     localServerNotes: [
       ...localServerNotes,
-      ...answers.flatMap(({ note }, index) =>
-        unchecked.has(remote[index]!.host.name) ? [] : note ?? []
-      ),
+      ...answers.flatMap(({ host, note }) => unchecked.has(host.name) ? [] : note ?? []),
       ...reason === undefined ? [] : [
         `to test the names, ports and ZooKeeper servers there, run masterd doctor on ${
           listed([...unchecked.keys()].sort())
@@ -57,6 +62,19 @@ export async function checkServers(cluster: ClusterSnapshot, call: Call): Promis
       ...staleNotes(cluster),
     ],
   };
+}
+
+async function inspectRemoteServers(
+  cluster: ClusterSnapshot,
+  call: Call,
+): Promise<(Answer & Pick<ServerDaemon, "host">)[]> {
+  const servers = await untestedServers(cluster, call);
+  return await Promise.all(
+    servers.map(async (server) => ({
+      host: server.host,
+      ...await inspectRemoteServer(server, call),
+    })),
+  );
 }
 
 /** None while a server is down: that has a finding, which must not wait for SSH. */
@@ -85,7 +103,7 @@ async function untestedServers(
 async function inspectRemoteServer(
   server: ServerDaemon,
   { context, configuration, commandOf, signal }: Call,
-): Promise<{ problem?: string; note?: string }> {
+): Promise<Answer> {
   const { id, host: { name } } = server;
   try {
     const operation = operationFor(context, { configuration, signal });

@@ -12,7 +12,8 @@ import { loadZooCfg } from "../config/syntax/conf_file.ts";
 import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 import type { ClusterSnapshot } from "../diagnosis/snapshot.ts";
 import { findServerUnit, runAsServer } from "../hosts/servers/server_user.ts";
-import type { StartReport, StartStep } from "../hosts/servers/start_steps.ts";
+import type { StartReport } from "../hosts/servers/start_report.ts";
+import type { StartStep } from "../hosts/servers/start_steps.ts";
 import { bootProblem, usedServerIds } from "../zookeeper_daemon/next_start.ts";
 import { findTemporary } from "../zookeeper_daemon/temporary_directory.ts";
 import type { CommandContext } from "./command_context.ts";
@@ -26,6 +27,8 @@ import { sharedKeyOf } from "../zookeeper/access/settings.ts";
 export interface LocalCall {
   readonly context: CommandContext;
   readonly configuration: Configuration;
+  /** Whether the process may lose the rights of root, because it only reports the result of one step. */
+  readonly isLastAct?: boolean;
   readonly signal: AbortSignal;
 }
 
@@ -33,7 +36,9 @@ type DescribedServer = StartReport & { id: number };
 
 export function runLocalStep(
   step: Pick<StartStep, "act" | "peerId" | "only">,
-  { context, configuration, signal, isPassive = false }: LocalCall & { isPassive?: boolean },
+  { context, configuration, signal, isLastAct, isPassive = false }: LocalCall & {
+    isPassive?: boolean;
+  },
 ): Promise<StartReport> {
   const { environment, flink } = context;
   return runAsServer(
@@ -44,7 +49,7 @@ export function runLocalStep(
       choice: configuration.zookeeper.server,
       flinkDir: flink?.homeDir,
     },
-    { isPassive, javaHome: flink?.values.get("env.java.home"), signal },
+    { isPassive, isLastAct, javaHome: flink?.values.get("env.java.home"), signal },
   );
 }
 
@@ -64,21 +69,21 @@ export async function localServerIds({ context, configuration }: LocalCall): Pro
 
 /** Tests the next start of a server, also at boot, without sudo. Throws if this user cannot. */
 export async function inspectLocalServer(peerId: number, call: LocalCall): Promise<StartReport> {
-  const report = await runLocalStep({ act: "check", peerId }, { ...call, isPassive: true });
   const { environment } = call.context;
   const unit = await findServerUnit({ ...findDirectories(call.context), environment, peerId });
-  return {
-    ...report,
-    problem: report.problem ?? (unit && await bootProblem(unit.name, environment)) ??
-      (report.origin && await temporaryDataProblem(call)),
-  };
+  // These come first, because the step may give up the rights to read the configuration.
+  const ofBoot = unit && await bootProblem(unit.name, environment);
+  const ofData = await temporaryDataProblem(call);
+  const report = await runLocalStep({ act: "check", peerId }, { ...call, isPassive: true });
+  return { ...report, problem: report.problem ?? ofBoot ?? (report.origin && ofData) };
 }
 
 async function temporaryDataProblem({ context }: LocalCall): Promise<string | undefined> {
   const { confDir, homeDir } = findDirectories(context);
-  const { dataDir = join(homeDir, "state"), dataLogDir = [] } = await loadZooCfg(confDir, {
-    homeDir,
-  });
+  // The step reports an invalid file.
+  const zooCfg = await loadZooCfg(confDir, { homeDir }).catch(() => undefined);
+  if (zooCfg === undefined) return undefined;
+  const { dataDir = join(homeDir, "state"), dataLogDir = [] } = zooCfg;
   const directory = await findTemporary([dataDir, dataLogDir].flat(), homeDir);
   return directory &&
     `a boot deletes its data in ${directory}: stop the servers, move the data to a ` +

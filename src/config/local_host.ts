@@ -1,6 +1,7 @@
-import { type ResolveHost, resolveHost } from "#zookeeper";
+import type { ResolveHost } from "#zookeeper";
 import { abandonAfter } from "../base/async/abortable.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
+import { resolve as resolveHost } from "../net/name_lookup.ts";
 import { isInIpRange } from "../net/ip_ranges.ts";
 import { isIPv6 } from "./values/host_port.ts";
 import { isLocalHost, isLoopback } from "../net/locality.ts";

@@ -3,6 +3,7 @@
  * whether it resolves the names of the others, and can open new connections to them.
  * @module
  */
+import { AnySignal } from "../base/async/any_signal.ts";
 import { inParallel } from "../base/async/in_parallel.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { parsePlace } from "../diagnosis/collect/master_snapshot.ts";
@@ -27,10 +28,11 @@ import {
 } from "./closed_ports.ts";
 import { configuredWorkers, distinctHosts, type Host, listedMasters } from "./host.ts";
 import type { Connection, Route } from "./init/connections.ts";
-import { addressesOf, checkNames, type InspectedHost } from "./init/host_checks.ts";
-import { readHostFacts } from "./init/host_facts.ts";
+import { addressesOf, checkNames, type NamedHost } from "./init/host_checks.ts";
+import { type NameFacts, readNameFacts } from "./init/host_facts.ts";
 import { servicePortOf } from "./init/host_needs.ts";
 import type { Operation } from "./installation.ts";
+import type { ShellOptions } from "./ssh.ts";
 
 export interface RepeatedChecks extends Pick<ClusterSnapshot, "closedPorts" | "nameProblems"> {
   /** Why a ZooKeeper server could not lead. */
@@ -50,15 +52,15 @@ type Need = Route & Pick<ClosedPort, "use">;
 
 /** Flink's masters have other ports, so `hasOwnMasters` is false for them. */
 export async function repeatHostChecks(
-  snapshot: ClusterSnapshot,
+  collecting: Promise<ClusterSnapshot>,
   { configuration, hasOwnMasters, ...operation }: Omit<Operation, "output"> & {
     configuration: Configuration;
     hasOwnMasters: boolean;
   },
 ): Promise<RepeatedChecks> {
-  const { ssh, signal, installation: { homeDir } } = operation;
+  const { ssh, signal } = operation;
   const result: RepeatedChecks = { serverProblems: [], unchecked: new Map() };
-  if (snapshot.mode !== "zookeeper") return result;
+  if (configuration.highAvailability.mode.kind !== "zookeeper") return result;
   // Other checks report invalid lists.
   const layout: Layout = {
     masters: (await listedMasters(configuration).catch(() => [])).map(({ host }) => host),
@@ -67,18 +69,15 @@ export async function repeatHostChecks(
   };
   const hosts = distinctHosts([...layout.masters, ...layout.servers.map(({ host }) => host)]);
   if (hosts.length < 2) return result;
-  const found = new Map<Host, InspectedHost>();
+  const found = new Map<Host, NamedHost>();
   await inParallel(hosts, ssh.parallel, async (host) => {
-    // A host that is down or in maintenance has its own finding, which must not wait for SSH.
-    if (findMaintenance(snapshot.election.maintenance, host.name)) return;
-    if (!reacts(host, snapshot) && !await acceptsSsh(host, signal)) return;
-    const names = namesFor(host, { layout, configuration });
-    const needs = { host, homeDir, names, ports: [], directories: [], programs: [] };
-    const facts = await readHostFacts(needs, { ssh: { ...ssh, timeoutMs: HOST_LIMIT_MS }, signal })
-      .catch(({ message: reason }) => (signal.throwIfAborted(), { reason: `${reason}` }));
+    const request = { host, names: namesFor(host, { layout, configuration }) };
+    const facts = await readIfRunning(request, { collecting, ssh, signal });
+    if (facts === undefined) return;
     if ("reason" in facts) result.unchecked.set(host.name, facts.reason);
-    else found.set(host, { ...needs, ...facts });
+    else found.set(host, { ...request, ...facts });
   });
+  const snapshot = await collecting;
   const inspected = hosts.flatMap((host) => found.get(host) ?? []);
   const nameProblems = inspected.flatMap((viewer) =>
     checkNames(viewer, inspected).filter(({ name, severity }) =>
@@ -111,6 +110,34 @@ export async function repeatHostChecks(
     closedPorts: closedPorts(connections, snapshot),
     serverProblems: [...new Set(taken)],
   };
+}
+
+/**
+ * A host that is down or in maintenance has its own finding, which must not wait for SSH. A login takes as long as the
+ * snapshot that shows this, so it begins meanwhile, and is aborted for such a host.
+ */
+async function readIfRunning(
+  request: Pick<NamedHost, "host" | "names">,
+  { collecting, ssh, signal }: ShellOptions & { collecting: Promise<ClusterSnapshot> },
+): Promise<NameFacts | { reason: string } | undefined> {
+  const { host } = request;
+  const unneeded = new AbortController();
+  using either = new AnySignal([signal, unneeded.signal]);
+  const options = { ssh: { ...ssh, timeoutMs: HOST_LIMIT_MS }, signal: either.signal };
+  const reading = readNameFacts(request, options).catch(({ message }) => ({
+    reason: `${message}`,
+  }));
+  try {
+    const snapshot = await collecting;
+    if (findMaintenance(snapshot.election.maintenance, host.name)) return undefined;
+    if (!reacts(host, snapshot) && !await acceptsSsh(host, signal)) return undefined;
+    const facts = await reading;
+    signal.throwIfAborted();
+    return facts;
+  } finally {
+    unneeded.abort();
+    await reading;
+  }
 }
 
 function reacts({ name }: Host, { masters, servers = [] }: ClusterSnapshot): boolean {
@@ -149,9 +176,9 @@ function namesFor(
 
 /** The connections to daemons that run, which this host must be able to open after a failover. */
 function needsOf(
-  viewer: InspectedHost,
+  viewer: NamedHost,
   { snapshot, layout, configuration, hasOwnMasters, inspected }: {
-    inspected: readonly InspectedHost[];
+    inspected: readonly NamedHost[];
     snapshot: ClusterSnapshot;
     layout: Layout;
     configuration: Configuration;
@@ -199,8 +226,9 @@ function needsOf(
   // Behind a proxy, the masters call each other at another address.
   const callsMasters = hasOwnMasters && isMaster && !configuration.http.publicUrl;
   return [
+    // With the same object as `from`, all routes of a host share one call.
     ...routesBetween(layout.servers.filter(({ host }) => isHere(host)), serving)
-      .map((route): Need => ({ ...route, use: "servers" })),
+      .map((route): Need => ({ ...route, from, use: "servers" })),
     ...(isMaster ? servers : []).flatMap(({ host, port }) => need("zookeeper", host, port)),
     ...(callsMasters ? silent : []).flatMap(({ host, port }) => need("masters", host, port)),
     ...masters.flatMap(({ host, port, status }) => [

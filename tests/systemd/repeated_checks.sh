@@ -119,6 +119,20 @@ case_lost_name() {
   on 2 cp /root/hosts /etc
 }
 
+# Root can read the jar, so only a test with the user of the server finds that.
+case_private_jar() {
+  local jar="${home}/bin/lib/zookeeper/zookeeper-jute-*.jar"
+  on 1 "chmod 600 ${jar}"
+  on 2 "chmod 600 ${jar}"
+  on 3 "cp -p ${jar} /root/jar && printf x | dd of=\$(echo ${jar}) bs=1 seek=1000 conv=notrunc status=none"
+  says 'server 1: Cannot read [^;]*jute' ./masterd doctor
+  said 'server 2: Cannot read [^;]*jute[^;]*; let the user [^;]*\(on host2\)'
+  said 'server 3: [^;]*jute[^;]* is damaged[^;]*\(on host3\)'
+  on 1 "chmod 644 ${jar}"
+  on 2 "chmod 644 ${jar}"
+  on 3 "cp /root/jar ${jar}"
+}
+
 # A network manager removes the address for a moment, and the kernel deletes the routes from it.
 case_lost_routes() {
   source_is() { [[ "$(ip -n host1 route get 10.77.0.254)" == *" src $1 "* ]]; }

@@ -92,9 +92,10 @@ export function doctor(context: CommandContext): Promise<number> {
   const { configuration } = context.flink!;
   const name = targetOf(context.options, configuration.rest.port);
   return inspect(context, async (cluster, signal) => {
-    const collected = await cluster.collect();
+    const collecting = cluster.collect();
     const call = { context, configuration, commandOf: masterdForFlink, signal };
-    const snapshot = { ...collected, ...await checkServers(collected, call) };
+    const servers = await checkServers(collecting, call);
+    const snapshot = { ...await collecting, ...servers };
     const findings = [
       ...diagnoseFlink(snapshot).findings,
       ...name ? [prospect(name, snapshot)] : [],

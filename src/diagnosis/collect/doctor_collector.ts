@@ -16,37 +16,42 @@ import type { PreflightOptions } from "../preflight/preflight.ts";
 const STALE_LIMIT_MS = 5000;
 const STALE_INTERVAL_MS = 200;
 
-/** Collects everything for `masterd doctor`: also permissions, ZooKeeper's clock, the storage and this host. */
+/** Completes the result of `collectCluster()` for `masterd doctor`: with permissions, ZooKeeper's clock, the storage and this host. */
 export async function collectEverything(
   loaded: LoadedConfiguration,
-  options: PreflightOptions & { openStorage: OpenStorage; signal: AbortSignal },
+  options: PreflightOptions & {
+    collecting: Promise<ClusterSnapshot>;
+    openStorage: OpenStorage;
+    signal: AbortSignal;
+  },
 ): Promise<ClusterSnapshot> {
-  const { signal } = options;
+  const { collecting, signal } = options;
   const { configuration } = loaded;
   const [snapshot, check] = await Promise.all([
-    collectCluster(configuration, signal),
+    collecting,
     checkZooKeeper(configuration, options),
   ]);
   const isLocal = localHostTest();
   const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
   // The check of this host reports an invalid file.
   const zooCfg = await loadZooCfg(configuration.confDir, options).catch(() => undefined);
+  const [tickConflict, host] = await Promise.all([
+    findTickConflict(snapshot, { ...configuration, settings: zooCfg?.settings, signal }),
+    checkHost(loaded, masters, options),
+  ]);
   return {
     ...snapshot,
     election: withCheck(snapshot.election, check),
     masters,
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
-    tickConflict: await findTickConflict(snapshot, {
-      ...configuration,
-      settings: zooCfg?.settings,
-      signal,
-    }),
-    host: await checkHost(loaded, masters, options),
+    tickConflict,
+    host,
   };
 }
 
-async function collectCluster(
+/** What ZooKeeper and the masters report. */
+export async function collectCluster(
   configuration: Configuration,
   signal: AbortSignal,
 ): Promise<ClusterSnapshot> {

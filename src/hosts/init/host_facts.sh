@@ -1,7 +1,6 @@
 #!/bin/bash
 # Prints the facts of a host. Changes nothing, and needs no masterd on the host.
-# shellcheck disable=SC2154 # readHostFacts() prepends the variables and require_program.sh.
-fact() { echo "$mark $*"; }
+# shellcheck disable=SC2154 # readHostFacts() prepends the variables, require_program.sh and name_facts.sh.
 existing() { local path=$1; until [[ -e $path ]]; do path=$(dirname -- "$path"); done; echo "$path"; }
 is_remote() { # PATH
   local type
@@ -27,21 +26,12 @@ is_hidden() { # FILE
   [[ $has_sandbox ]] && [[ $1 =~ $hidden || $(readlink -f -- "$1") =~ $hidden ]]
 }
 runs_java() { [[ $1 ]] && ! is_hidden "$1" && { [[ -z $is_tested ]] || as_server "$1" -version; }; } # FILE
-echo
 fact time "$(date +%s)"
-fact identity "$(</proc/sys/kernel/random/boot_id) $(readlink /proc/self/ns/net) $(uname -n)"
 fact uid "$EUID"
 fact user "$(id -un 2>/dev/null)"
 fact architecture "$(uname -m)"
 fact libc "$(getconf GNU_LIBC_VERSION 2>/dev/null)"
 fact free "$(stat -f -c '%a %S' -- "$(existing "$home")")"
-fact addresses "$(hostname -I 2>/dev/null)"
-for name in "${names[@]}"; do
-  # shellcheck disable=SC2046 # One word for each address.
-  fact name "$name" $(timeout 15 getent ahosts "$name" | cut -d ' ' -f 1 | sort -u) &
-  lookups+=($!)
-done
-wait "${lookups[@]}"
 grep -hs ' 0A ' /proc/net/tcp /proc/net/tcp6 | while TMOUT=0 read -r _ address _; do fact port "${address#*:}"; done
 for directory in "${directories[@]}"; do
   parent=$(existing "$directory")

@@ -7,6 +7,7 @@ import { type HostFailure, runShell, type ShellOptions } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
 import { withoutComments } from "../../supervisor/launch/shell.ts";
 import factsScript from "./host_facts.sh" with { type: "text" };
+import nameScript from "./name_facts.sh" with { type: "text" };
 import neighborScript from "./neighbor_facts.sh" with { type: "text" };
 import type { VirtualIp } from "../../net/virtual_ip.ts";
 import type { Resolved } from "../../config/setting_resolver.ts";
@@ -78,6 +79,9 @@ export interface HostNeeds {
 /** What a host has. */
 export type HostFacts = Resolved<ReturnType<typeof parseFacts>>;
 
+/** The part of them that shows whether hosts find each other. */
+export type NameFacts = Pick<HostFacts, "identity" | "addresses" | "resolved">;
+
 /** What an operator may have put into a data directory before the first start. */
 export const NO_DATA: readonly string[] = ["myid", "lost+found"];
 
@@ -102,8 +106,7 @@ export async function readHostFacts(
   }: HostNeeds,
   { ssh, signal }: ShellOptions,
 ): Promise<HostFacts | HostFailure> {
-  const lists = Object.entries({
-    ...CONSTANTS,
+  const lists = {
     home: [homeDir],
     names,
     directories,
@@ -117,13 +120,29 @@ export async function readHostFacts(
       ? [watchdog.path, sysfsDirectoryOf(watchdog.path), ipmiDirectoryOf(watchdog.path) ?? ""]
       : [],
     "virtual_ips": virtualIps.map(({ address, device = "" }) => `${address} ${device}`),
-  })
+  };
+  const script = requireProgram + nameScript + factsScript + neighborScript;
+  return await readFacts(host, script, { lists, ssh, signal });
+}
+
+export function readNameFacts(
+  { host, names }: Pick<HostNeeds, "host" | "names">,
+  { ssh, signal }: ShellOptions,
+): Promise<NameFacts | HostFailure> {
+  return readFacts(host, `${nameScript}true`, { lists: { names }, ssh, signal });
+}
+
+/** The script gets each of `lists` as an array. */
+async function readFacts(
+  host: Host,
+  script: string,
+  { lists, ...options }: ShellOptions & { lists: Record<string, readonly string[]> },
+): Promise<HostFacts | HostFailure> {
+  const arrays = Object.entries({ ...CONSTANTS, ...lists })
     .map(([name, words]) => `${name}=(${words.map(quoted).join(" ")})`);
-  const script = [...lists, withoutComments(requireProgram + factsScript + neighborScript)].join(
-    "\n",
-  );
+  const command = [...arrays, withoutComments(script)].join("\n");
   const calledMs = Date.now();
-  const { output, failure } = await runShell(host, script, { ssh, signal });
+  const { output, failure } = await runShell(host, command, options);
   return failure ?? parseFacts(output, { calledMs, answeredMs: Date.now() });
 }
 

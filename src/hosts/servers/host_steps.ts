@@ -9,7 +9,7 @@ import type { ServerDaemon } from "../host.ts";
 import { masterdCommand, type Operation } from "../installation.ts";
 import { daemonName } from "../rolling_restart.ts";
 import { printableLine, runShell } from "../ssh.ts";
-import { StartReport } from "./start_steps.ts";
+import { StartReport } from "./start_report.ts";
 
 /** Throws if the host cannot tell. */
 export async function askHost(

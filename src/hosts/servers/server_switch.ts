@@ -11,7 +11,7 @@ import type { ServerDaemon } from "../host.ts";
 import type { Operation } from "../installation.ts";
 import { daemonName, ensembleProblems } from "../rolling_restart.ts";
 import type { HostFailure } from "../ssh.ts";
-import type { StartReport } from "./start_steps.ts";
+import type { StartReport } from "./start_report.ts";
 import { FORCE_RISKS } from "../../base/text/force_risks.ts";
 
 /** What differs between masterd's own clusters and Flink. */

@@ -7,22 +7,25 @@ import { join } from "node:path";
 import * as v from "valibot";
 import type { Environment } from "../../config/environment.ts";
 import { loadZooCfg } from "../../config/syntax/conf_file.ts";
+import { becomeUser } from "../../os/become_user.ts";
 import { ignoreMissing } from "../../os/files.ts";
+import { cString, libc } from "../../os/libc.ts";
 import { ownProgram } from "../../os/own_program.ts";
 import { findServerData } from "../../zookeeper_daemon/next_start.ts";
 import { OperationError } from "../errors.ts";
 import { parseAssignments } from "../units/environment_file.ts";
-import { propertyOf, readUnitSettings, type SettingName } from "../units/mismatches.ts";
 import { call } from "../units/systemd.ts";
 import { findUnits, type Unit } from "../units/unit.ts";
-import { runStartStep, StartReport, type StartStep } from "./start_steps.ts";
-import { TRIAL_TIMEOUT_MS } from "./trial.ts";
+import { StartReport, TRIAL_TIMEOUT_MS } from "./start_report.ts";
+import type { StartStep } from "./start_steps.ts";
 import { KEY_FILE } from "../../config/zoo_cfg/secure_settings.ts";
 import { hasServerAccount } from "../units/server_account.ts";
 
 interface Caller {
   /** Set for commands that only look. They use no sudo, and their shell need not be the one that starts servers. */
   readonly isPassive: boolean;
+  /** Set if the process only reports the result. Root then becomes the server's user, which saves a start of masterd. */
+  readonly isLastAct?: boolean;
   /** Flink's env.java.home, which takes precedence over JAVA_HOME. */
   readonly javaHome?: string;
   readonly signal: AbortSignal;
@@ -34,6 +37,14 @@ type Account = Pick<StartStep, "environment" | "isEnvironmentPartial" | "hidden"
 
 const VARIABLE =
   /^(?:PATH|(?:ZOOKEEPER|JAVA)_HOME|JVMFLAGS|ZK_HEAP|JAVA_TOOL_OPTIONS|JDK_JAVA_OPTIONS)$/;
+const PROPERTIES = [
+  "User",
+  "Environment",
+  "EnvironmentFiles",
+  "ProtectHome",
+  "PrivateTmp",
+] as const;
+const X_OK = 1;
 const SYSTEMD_PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin";
 
 /** Throws if this user cannot act as that of the server. A server that masterd does not run here passes `check`. */
@@ -51,15 +62,25 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
   const step = { ...wanted, ...account, environment: Object.fromEntries(variables) };
   const isRoot = Deno.uid() === 0;
   if (uid === undefined || uid === Deno.uid() || isRoot && step.act === "describe") {
-    return await runStartStep(step, caller.signal);
+    return await runHere(step, caller);
   }
   if (!isRoot && caller.isPassive) throw new OperationError(`it runs as another user (UID ${uid})`);
   if (unit && hasServerAccount(unit)) {
     step.files = {};
     for (const name of ["zoo.cfg", KEY_FILE]) {
-      step.files[name] = await unit.systemd.run(["cat", join(step.confDir, name)]);
+      const path = join(step.confDir, name);
+      step.files[name] = await Deno.readTextFile(path).catch(() => unit.systemd.run(["cat", path]));
     }
     step.skipsData = step.act === "check" && await hasOtherOwner(step, uid);
+  }
+  // The variables of root may contain secrets, and name directories that the user cannot enter.
+  if (isRoot && caller.isLastAct) {
+    await becomeUser(uid, { environment: { PATH: SYSTEMD_PATH }, signal: caller.signal });
+    const program = ownProgram()[0]!;
+    if (libc().access(cString(program), X_OK) !== 0) {
+      throw new OperationError(`UID ${uid} cannot run ${program}`);
+    }
+    return await runHere(step, caller);
   }
   const reply = await call([
     ...isRoot ? [] : ["sudo", "-n"],
@@ -69,10 +90,13 @@ export async function runAsServer(wanted: StartStep, caller: Caller): Promise<St
       `--regid=${await call(["id", "-g", `${uid}`])}`,
       "--init-groups",
     ],
-    // The variables of root may contain secrets, and name directories that the user cannot enter.
     ...["env", "-i", `PATH=${SYSTEMD_PATH}`, ...ownProgram(), "zookeeper-start", "step"],
   ], { input: JSON.stringify(step), timeoutMs: 2 * TRIAL_TIMEOUT_MS });
   return v.parse(StartReport, JSON.parse(reply));
+}
+
+async function runHere(step: StartStep, { signal }: Caller): Promise<StartReport> {
+  return await (await import("./start_steps.ts")).runStartStep(step, signal);
 }
 
 export async function findServerUnit(
@@ -100,8 +124,8 @@ async function accountOfScripts(step: StartStep, { isPassive }: Caller): Promise
 }
 
 async function accountOfUnit(unit: Unit, { isPassive }: Caller): Promise<Account> {
-  const settings = await readUnitSettings(unit);
-  const get = (name: SettingName) => propertyOf(settings, name);
+  const properties = await unit.systemd.properties(unit.name, PROPERTIES.join());
+  const get = (name: typeof PROPERTIES[number]) => properties[name] ?? "";
   const words = get("Environment").match(/"(?:\\.|[^"\\])*"|\S+/g) ?? [];
   let environment: Environment = {
     PATH: SYSTEMD_PATH,
@@ -116,7 +140,7 @@ async function accountOfUnit(unit: Unit, { isPassive }: Caller): Promise<Account
     environment = { ...environment, ...parseAssignments(text ?? "") };
   }
   return {
-    uid: settings.isUserUnit
+    uid: unit.systemd.scope === "user"
       ? Deno.uid()!
       : Number(await call(["id", "-u", get("User") || "root"])),
     environment,

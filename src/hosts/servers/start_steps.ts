@@ -1,8 +1,8 @@
 /**
  * Inspects or changes the next start of a ZooKeeper server on this host. server_user.ts runs these steps as its user.
+ * doctor starts a process for that on each host, so the code that its check does not need is loaded on demand.
  * @module
  */
-import * as v from "valibot";
 import { StartError } from "../../base/start_error.ts";
 import { readLastStart, writeLastStart } from "../../zookeeper_daemon/last_start.ts";
 import {
@@ -13,10 +13,10 @@ import {
   planNextStart,
 } from "../../zookeeper_daemon/next_start.ts";
 import { call } from "../units/systemd.ts";
-import { tryJava, tryServer } from "./trial.ts";
+import { tryJava } from "./java_trial.ts";
+import type { StartReport } from "./start_report.ts";
 import { loadZooCfg } from "../../config/syntax/conf_file.ts";
 import { resolveEmbeddedZooCfg } from "../../config/zoo_cfg/embedded_server.ts";
-import { checkSecurityFiles } from "../../zookeeper_daemon/security.ts";
 import { refuseAbandonedData } from "../../zookeeper_daemon/stored_data.ts";
 import { APACHE } from "../../zookeeper_daemon/embedded_directory.ts";
 
@@ -32,19 +32,6 @@ export interface StartStep extends LocalServer {
   /** With `files`: uses an empty data directory, because the unit has yet to give this user the real one. */
   readonly skipsData?: boolean;
 }
-
-/** Hosts exchange this, so its fields must keep their meaning. */
-export type StartReport = v.InferOutput<typeof StartReport>;
-export const StartReport = v.object({
-  /** What would have started before this step. */
-  origin: v.optional(v.picklist(["shipped", "host", "home", "embedded"])),
-  description: v.optional(v.string()),
-  /** What the trial server has reported. */
-  version: v.optional(v.string()),
-  problem: v.optional(v.string()),
-  /** The version of the host's package, if that is what a server of an ensemble would start. */
-  hostVersion: v.optional(v.string()),
-});
 
 export async function runStartStep(step: StartStep, signal: AbortSignal): Promise<StartReport> {
   if (step.files === undefined) return await runStep(step, signal);
@@ -78,7 +65,10 @@ async function runStep(step: StartStep, signal: AbortSignal): Promise<StartRepor
     }
     if (step.act === "try" || step.act === "select") await requireSwitchable(start);
     if (step.act === "try" || step.act === "check") await check(start, step);
-    if (step.act === "try") report.version = await tryServer(start.apache!, start, signal);
+    if (step.act === "try") {
+      const { tryServer } = await import("./trial.ts");
+      report.version = await tryServer(start.apache!, start, signal);
+    }
     if (step.act === "select") {
       await writeLastStart(start.dataDir, { ...server, isShipped: step.only === "shipped" });
     }
@@ -112,6 +102,7 @@ async function check(start: NextStart, step: StartStep): Promise<void> {
     }
   }
   if (start.apache === undefined) {
+    const { checkSecurityFiles } = await import("../../zookeeper_daemon/security.ts");
     return checkSecurityFiles(resolveEmbeddedZooCfg(start.zooCfg, start.peerId), start.zooCfg.file);
   }
   // Unlike the mode, this considers groups and read-only file systems.

@@ -1,40 +1,24 @@
 /**
- * Runs Java, or a whole Apache ZooKeeper, beside a running server, to find out whether its next start would work.
+ * Runs a whole Apache ZooKeeper beside a running server, to find out whether its next start would work.
  * @module
  */
-import { basename, join } from "node:path";
+import { join } from "node:path";
 import { poll } from "../../base/async/delay.ts";
 import { StartError } from "../../base/start_error.ts";
-import { javaOptionsOf } from "../../config/zoo_cfg/apache_server.ts";
 import { formatJavaProperty } from "../../config/zoo_cfg/java_properties.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { stateOf } from "../../diagnosis/ensemble/server_state.ts";
 import type { ApacheCopy } from "../../zookeeper_daemon/apache_choice.ts";
-import { damagedJar, type NextStart } from "../../zookeeper_daemon/next_start.ts";
-import { javaCommand, serverCommand } from "../daemons/apache_zookeeper.ts";
-import { sha256Of } from "../deploy/manifest.ts";
-import { call } from "../units/systemd.ts";
+import type { NextStart } from "../../zookeeper_daemon/next_start.ts";
+import { serverCommand } from "../daemons/apache_zookeeper.ts";
+import { sharingJava } from "./java_trial.ts";
+import { TRIAL_TIMEOUT_MS } from "./start_report.ts";
 
-export const TRIAL_TIMEOUT_MS = 90_000;
 const PORT_ATTEMPTS = 3;
 const LOOPBACK = "127.0.0.1";
-/** Options that would take the ports, files or memory of the running server. */
-const EXCLUSIVE_OPTION =
-  /^-(?:javaagent|agent|Xrun|Xlog|Dcom\.sun\.management|XX:.*(?:PreTouch|FlightRec))/;
 /** Settings that lead to the real ensemble or its data. */
 const OF_ENSEMBLE =
   /^(?:server\.|group|weight|peerType|dataLogDir|oraclePath|observerMasterPort|reconfigEnabled|quorumListenOnAllIPs)/;
-
-/** Throws unless the shipped jars are intact, and Java accepts its options. */
-export async function tryJava(apache: ApacheCopy, start: NextStart): Promise<void> {
-  for (const jar of apache.shipped ? apache.jars : []) {
-    if (await sha256Of(jar) === apache.shipped!.sums.get(basename(jar))) continue;
-    throw damagedJar(jar);
-  }
-  await call([...await sharingJava(apache, start), "-version"]).catch((cause) => {
-    throw new StartError(`Java does not start: ${cause.message}`, { cause });
-  });
-}
 
 /** Starts a server with the settings of zoo.cfg, but alone, without data and on other ports. Returns its version. */
 export async function tryServer(
@@ -123,22 +107,6 @@ export function trialConfig(
     "metricsProvider.httpPort": metrics,
     "4lw.commands.whitelist": "srvr",
   }).map(([key, value]) => `${formatJavaProperty(key, `${value}`)}\n`).join("");
-}
-
-async function sharingJava(
-  apache: ApacheCopy,
-  { zooCfg, environment }: NextStart,
-): Promise<string[]> {
-  const { JAVA_TOOL_OPTIONS, JDK_JAVA_OPTIONS, JVMFLAGS } = environment;
-  const flags = [JAVA_TOOL_OPTIONS, JDK_JAVA_OPTIONS, JVMFLAGS].join(" ").split(/\s+/)
-    .filter((flag) => !EXCLUSIVE_OPTION.test(flag));
-  return [
-    ...["env", "-u", "JAVA_TOOL_OPTIONS", "-u", "JDK_JAVA_OPTIONS"],
-    ...await javaCommand(apache, {
-      environment: { ...environment, JVMFLAGS: flags.join(" ") },
-      options: javaOptionsOf(zooCfg),
-    }),
-  ];
 }
 
 function freePorts(count: number): number[] {

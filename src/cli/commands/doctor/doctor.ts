@@ -1,7 +1,7 @@
 import { diagnoseCandidate } from "../../../diagnosis/rules/candidate.ts";
 import { diagnose } from "../../../diagnosis/rules/diagnosis.ts";
 import { isUnreachable } from "../../../diagnosis/rules/unreachable_masters.ts";
-import { collectEverything } from "../../../diagnosis/collect/doctor_collector.ts";
+import { collectCluster, collectEverything } from "../../../diagnosis/collect/doctor_collector.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { openClusterStorage } from "../../../master/state/open_state.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -13,7 +13,6 @@ import { styleFor } from "../../../base/text/style.ts";
 import { configuredTarget } from "../switchover/switchover.ts";
 import { collectOutputs } from "../../../diagnosis/collect/program_output.ts";
 import { checkServers } from "../../doctor_servers.ts";
-import { warnOfEditedConf } from "../../edited_conf.ts";
 
 /** Diagnoses the cluster and prints what to do about the problems. */
 export async function doctor(context: CommandContext): Promise<number> {
@@ -24,13 +23,17 @@ export async function doctor(context: CommandContext): Promise<number> {
     const storageNotes = new Set<string>();
     const write = (line: string) => void storageNotes.add(`storage: ${eventOf(line)}`);
     const logger = createLogger("storage", { level: "warn", write });
-    const cluster = await collectEverything(loaded, {
-      ...findDirectories(context),
-      zookeeperHome: context.environment.ZOOKEEPER_HOME,
-      openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
-      signal,
-    });
-    const servers = await checkServers(cluster, { ...loaded, context, signal });
+    const collecting = collectCluster(loaded.configuration, signal);
+    const [cluster, servers] = await Promise.all([
+      collectEverything(loaded, {
+        collecting,
+        ...findDirectories(context),
+        zookeeperHome: context.environment.ZOOKEEPER_HOME,
+        openStorage: (session) => openClusterStorage(loaded.configuration, { session, logger }),
+        signal,
+      }),
+      checkServers(collecting, { ...loaded, context, signal }),
+    ]);
     const localServerNotes = [...servers.localServerNotes ?? [], ...storageNotes];
     const snapshot = { ...cluster, ...servers, localServerNotes };
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
@@ -41,7 +44,9 @@ export async function doctor(context: CommandContext): Promise<number> {
         ? diagnosisJson({ ...diagnosis, outputs })
         : formatDiagnosis({ ...diagnosis, outputs }, styleFor(context)),
     );
-    if (!isWell(diagnosis)) await warnOfEditedConf(loaded, context);
+    if (!isWell(diagnosis)) {
+      await (await import("../../edited_conf.ts")).warnOfEditedConf(loaded, context);
+    }
     if (isUnreachable(snapshot)) return EXIT_UNREACHABLE;
     return isWell(diagnosis) ? EXIT_OK : EXIT_FAILED;
   });

@@ -41,5 +41,11 @@ export const ZOOKEEPER_START: Declaration = {
   options: { "peer-id": text("N", "Server ID: the N of server.N"), ...TO, ...COMMON },
   examples: [["zookeeper-start check --peer-id 1", "Test whether server 1 would start"]],
   permissions: HOST_ACCESS,
-  load: async () => (await import("./zookeeper_start.ts")).zookeeperStart,
+  // doctor waits for both on each host, and they share little code.
+  load: () =>
+    Promise.resolve(async (context) =>
+      context.options.operands[0] === "step"
+        ? await (await import("./start_step.ts")).startStep(context)
+        : await (await import("./zookeeper_start.ts")).zookeeperStart(context)
+    ),
 };

@@ -2,7 +2,6 @@ import { runTogether } from "../../../base/async/run_together.ts";
 import { EXIT_FAILED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { loadServerZooCfg } from "../../../config/loopback_default.ts";
 import { OperationError } from "../../../hosts/errors.ts";
-import { runStartStep } from "../../../hosts/servers/start_steps.ts";
 import type { Origin } from "../../../zookeeper_daemon/apache_choice.ts";
 import { placeServer } from "../../../zookeeper_daemon/stored_data.ts";
 import type { CommandContext } from "../../command_context.ts";
@@ -16,24 +15,20 @@ import {
   runLocalStep,
 } from "../../local_servers.ts";
 
-/** What operations call on the host of a server. `step` is the part that runs as the user of that server. */
+/** What operations call on the host of a server. */
 export function zookeeperStart(context: CommandContext): Promise<number> {
   const [act] = context.options.operands;
   const peerId = context.options.integer("peer-id", 255);
   return interruptible(context, async (signal) => {
-    if (act === "step") {
-      const step = await new Response(ReadableStream.from(context.input.chunks({ signal }))).json()
-        .catch(() => Promise.reject(new UsageError("step needs JSON on standard input")));
-      context.print(JSON.stringify(await runStartStep(step, signal)));
-      return EXIT_OK;
-    }
     if ((act === "wait" || act === "wait-first") && peerId !== undefined) {
       return await wait({ peerId, isFirstStart: act === "wait-first" }, { context, signal });
     }
     const call = { ...await loadFor(context), context, signal };
     if (act === "require-host") return await requireHostCopy(call);
     if (act === "inspect" && peerId !== undefined) {
-      context.print(JSON.stringify(await inspectLocalServer(peerId, call)));
+      // A command that shares its process cannot revoke anything.
+      const isLastAct = context.revoke !== undefined;
+      context.print(JSON.stringify(await inspectLocalServer(peerId, { ...call, isLastAct })));
       return EXIT_OK;
     }
     if (peerId === undefined || act !== "check" && act !== "try" && act !== "select") {

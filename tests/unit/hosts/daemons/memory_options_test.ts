@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { memoryOptions } from "../../../../src/hosts/daemons/apache_zookeeper.ts";
+import { memoryOptions } from "../../../../src/hosts/daemons/java_command.ts";
 
 Deno.test("memoryOptions() trims Java's native heap, unless that would hide a misspelled option", () => {
   for (const environment of [{}, { ZK_HEAP: "64", JVMFLAGS: "-Da=b -Xms16m" }]) {
