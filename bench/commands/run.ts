@@ -53,8 +53,10 @@ export async function printCommands(args: string[]): Promise<void> {
   }
   for (let round = 0; round < runs; round++) {
     for (const command of values.command) {
-      for (const { ask, times } of round % 2 === 0 ? clusters : clusters.toReversed()) {
-        (times[command] ??= []).push(await ask(timed(command)) / 1000);
+      for (const { binary, ask, times } of round % 2 === 0 ? clusters : clusters.toReversed()) {
+        const ms = await ask(timed(command)) / 1000;
+        console.error(`${binary} ${command}: ${Math.round(ms)} ms`);
+        (times[command] ??= []).push(ms);
       }
     }
   }
