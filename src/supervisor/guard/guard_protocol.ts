@@ -202,6 +202,3 @@ function decode<T>(line: string, what: string, kinds: readonly { entries: v.Obje
 function excerpt(line: string): string {
   return JSON.stringify(line.length > 200 ? `${line.slice(0, 200)}...` : line);
 }
-
-/** The exit of a guard takes processor time, which a ZooKeeper server or master on this host needs for the failover. */
-export const FAILOVER_MS = 50;

@@ -3,7 +3,6 @@ import { createLogger } from "../../../base/log/logger.ts";
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
 import { KillTimer } from "../../../os/kill_timer.ts";
 import { DaemonLog } from "../../../os/log/daemon_log.ts";
-import { FAILOVER_MS } from "../../../supervisor/guard/guard_protocol.ts";
 import { enterGuardScope } from "../../../supervisor/release/guard_scope.ts";
 import {
   BEFORE_STOP_POST_MS,
@@ -13,6 +12,9 @@ import {
 import { killAfterGuard } from "../../../supervisor/units/late_kill.ts";
 import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
 import type { CommandContext } from "../../command_context.ts";
+
+/** The next leader starts its units within this time. An exit would take processor time from a server on this host. */
+const FAILOVER_MS = 200;
 
 /**
  * Guards the addresses of a master with program units, and cleans up after its death. The units and the addresses go
