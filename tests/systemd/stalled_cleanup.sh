@@ -89,6 +89,17 @@ case_restart() {
   wait_for 30 has_outer_guard
 }
 
+# A standby relies on its last survey of the units, which has still seen the file.
+case_lost_drop_in() {
+  local n others=($((old % 3 + 1)) $(((old + 1) % 3 + 1)))
+  for n in "${others[@]}"; do on "${n}" rm -r /etc/systemd/system/nginx.service.d; done
+  kill -KILL "$(master)"
+  wait_for 60 grep -qs 'lacks the drop-in file' "${hosts_dir}"/["${others[0]}${others[1]}"]/disk/log/*session*.log
+  wait_for 120 curl --silent --fail --noproxy '*' --max-time 1 --output /dev/null "http://${ADDRESS}"
+  holds "${old}"
+  masterd install-units >/dev/null
+}
+
 case_replaced_guard() {
   local guard
   guard="$(outer_guard)"
@@ -110,7 +121,7 @@ boot 1 2 3
 tests/systemd/observer.pl "${cgroups}" nginx >"${hosts_dir}/active" &
 observer=$!
 on 1 "set -e; cd /opt/masterd; $(grep -E '^\./masterd (init|install-units)\b' README.md)" >/dev/null
-for name in ${CASES:-crash freeze $([[ ! -d "${FREEZER%/*}" ]] || echo unkillable) frozen_guard restart replaced_guard}; do
+for name in ${CASES:-crash freeze $([[ ! -d "${FREEZER%/*}" ]] || echo unkillable) frozen_guard restart replaced_guard lost_drop_in}; do
   settle
   "case_${name}"
   resume

@@ -199,7 +199,7 @@ function warmUp(): void {
 }
 
 /** Reads without the lock; undefined if the daemon has no session yet, or is just writing. */
-async function peekRecord(path: string): Promise<SessionRecord | undefined> {
+export async function peekRecord(path: string): Promise<SessionRecord | undefined> {
   try {
     const found = await openPrivateFile(path);
     if (found.kind !== "opened") return undefined;

@@ -77,8 +77,10 @@ export const LINUX: UnitSystem = {
   run: outputOf,
   canKill: () => cgroupRoot() !== undefined,
   ownUnit: () => Deno.env.get("MASTERD_UNIT"),
-  // Each reload replaces the directories of the generators in it.
-  loadMark: () => fileVersion(ifExists(() => Deno.statSync("/run/systemd"))),
+  // Each reload replaces the directories of the generators, if there are any. Since systemd 247, it also touches that file.
+  loadMark: () =>
+    ["/run/systemd", "/run/systemd/systemd-units-load"]
+      .map((path) => fileVersion(ifExists(() => Deno.statSync(path)))).join(),
   hasProcesses: (unit) => cgroupsOf(unit).some(isPopulated),
   kill: (unit) => cgroupsOf(unit).filter(isPopulated).forEach(killCgroup),
   processesOf: (unit) =>

@@ -10,11 +10,6 @@ export const GUARD: Declaration = {
   options: {
     "session-file": text("FILE", "Session to close after the daemon died", "file"),
     "addresses": flag("Holds the virtual IP addresses instead of a command"),
-    "unit": {
-      kind: "list",
-      placeholder: "NAME",
-      summary: "Kills this unit before it removes the addresses of a dead daemon",
-    },
     "sasl": flag("Keeps the permission to use Kerberos for that session"),
     "drop-net-admin": flag("Runs the command without the capability to change addresses"),
     "user": text("JSON", "Runs the command as this user"),

@@ -1,3 +1,4 @@
+import { abortable } from "../../../base/async/abortable.ts";
 import { sleep } from "../../../base/async/delay.ts";
 import { createLogger } from "../../../base/log/logger.ts";
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
@@ -6,6 +7,7 @@ import { DaemonLog } from "../../../os/log/daemon_log.ts";
 import { enterGuardScope } from "../../../supervisor/release/guard_scope.ts";
 import {
   BEFORE_STOP_POST_MS,
+  peekRecord,
   prepareRelease,
   releaseSession,
 } from "../../../supervisor/release/release_session.ts";
@@ -33,7 +35,7 @@ export async function guardOutsideUnit(
     using killTimer = new KillTimer();
     await runAddressGuard(readChunks(Deno.stdin), new LineWriter(Deno.stdout), {
       killTimer,
-      endProgram: (signal) => killAfterGuard(context.options.list("unit"), signal),
+      endProgram: (signal) => endUnits(sessionFile, signal),
     });
     const limits = { isOutsideUnit: true, isAfterKill: true, closeLimitMs: BEFORE_STOP_POST_MS };
     await releaseSession(sessionFile, { ...limits, logger, signal });
@@ -41,5 +43,13 @@ export async function guardOutsideUnit(
   } finally {
     finished.abort();
     await Promise.all(preparing);
+  }
+}
+
+/** The session file of a daemon unit is in /run. */
+async function endUnits(sessionFile: string, signal: AbortSignal): Promise<void> {
+  const { workloads = [] } = await abortable(peekRecord(sessionFile), signal) ?? {};
+  for (const { afterStop } of workloads) {
+    if (afterStop?.units) await killAfterGuard(afterStop.units, signal);
   }
 }

@@ -131,7 +131,8 @@ export class UnitWatch {
       await this.#preparing;
       for (;; await delay(RETRY_MS, { signal })) {
         try {
-          const reason = this.#isPrepared ? undefined : await this.#survey(signal);
+          const isKnown = this.#isPrepared && await this.#hasDropIns();
+          const reason = isKnown ? undefined : await this.#survey(signal);
           if (reason) return `${reason}; run masterd install-units`;
           const occupied = await this.#findOccupiedPath(signal);
           return occupied
@@ -285,6 +286,12 @@ export class UnitWatch {
     const [host, holdings] = [this.#host, this.#options.holdings()];
     return holdsNothing(holdings) && run === holdings.run && loadMark === host.system.loadMark() &&
       monotonicNow() - at < (host.endWithKill ? CHECKED_MS : CURRENT_MS);
+  }
+
+  /** systemd reads the files of an idle unit anew, so the removal of one needs no reload. */
+  async #hasDropIns(): Promise<boolean> {
+    const units = await this.#host.system.protectedUnits();
+    return this.#host.listed.every((name) => units.includes(name));
   }
 
   /** Returns why this master must not start the units. */
