@@ -11,8 +11,12 @@ import { backoff } from "../../base/async/backoff.ts";
 import { poll, sleep } from "../../base/async/delay.ts";
 import { asError, type Logger } from "../../base/log/logger.ts";
 import { delegatedCgroup } from "../../os/cgroup.ts";
+import { lockWithin } from "../../os/private_file.ts";
 import { toolOutput } from "../../os/run_tool.ts";
 import { LINUX } from "../units/system.ts";
+
+/** After the name of the session file, it names the lock for which ExecStopPost= waits. */
+export const TURN_SUFFIX = ".turn";
 
 const MOVE_LIMIT_MS = 30_000;
 const MOVE_PAUSES = { initialMs: 250, maxMs: 60_000 };
@@ -52,6 +56,20 @@ export async function enterGuardScope(
       await sleep(pauses.next().value, signal);
     }
   }
+}
+
+/**
+ * Makes ExecStopPost= wait briefly until the result is disposed of, because the start of `masterd release` takes more
+ * processor time than the whole failover. Call this only when the units and the addresses are gone. Never rejects.
+ */
+export async function holdBackStopPost(
+  sessionFile: string,
+  signal: AbortSignal,
+): Promise<Disposable | undefined> {
+  const options = { write: true, create: true, mode: 0o600 };
+  const file = await Deno.open(sessionFile + TURN_SUFFIX, options).catch(() => undefined);
+  if (file) await lockWithin(file, EXIT.timeoutMs, signal).catch(() => {});
+  return file;
 }
 
 /**

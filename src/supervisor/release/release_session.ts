@@ -16,7 +16,6 @@ import { bootId } from "../../os/boot_id.ts";
 import { isArmed, WatchdogDevice, type WatchdogSystem } from "../watchdog/device.ts";
 import { isAt, lockWithin, openPrivateFile } from "../../os/private_file.ts";
 import { deleteNodes, noteCleanup, removeNote } from "./claim_writer.ts";
-import { endGuardScope } from "./guard_scope.ts";
 import { whyUnitIsNeeded } from "./outside_unit.ts";
 import { type CloseOutcome, type CloserOptions, SessionCloser } from "./session_closer.ts";
 import { type OpenedFile, SessionFile } from "./session_file.ts";
@@ -28,8 +27,6 @@ const RECORD_WAIT_MS = 1000;
 const TAKEOVER_LOCK_MS = 7000;
 /** ExecStopPost= needs about this long to start, and then the lock. It gives a slow ZooKeeper the rest of its time. */
 export const BEFORE_STOP_POST_MS = 200;
-/** An outer guard that has the lock has already killed the units and removed the addresses, so only the failover waits. */
-const OUTER_TURN_MS = 200;
 
 export interface ReleaseOptions extends CloserOptions {
   logger: Logger;
@@ -44,8 +41,6 @@ export interface ReleaseOptions extends CloserOptions {
   isOutsideUnit?: boolean;
   /** The caller has seen the death of the daemon, and has already ended its program and removed its addresses. */
   isAfterKill?: boolean;
-  /** For ExecStopPost= of the daemon's unit, which takes over from the outer guard. */
-  endsOuterGuard?: boolean;
   /** Called with the claim of the daemon, unless it is known to be deleted. */
   onClaimLeft?: (path: string) => void;
 }
@@ -211,7 +206,7 @@ export async function peekRecord(path: string): Promise<SessionRecord | undefine
 }
 
 async function release(path: string, options: ReleaseOptions): Promise<ReleaseOutcome> {
-  const { signal, guarded, isAfterKill, endsOuterGuard, lockLimitMs = 1000 } = options;
+  const { signal, guarded, isAfterKill, lockLimitMs = 1000 } = options;
   signal.throwIfAborted();
   const found = await openPrivateFile(path);
   if (found.kind === "missing") return { kind: "no-file" };
@@ -221,14 +216,10 @@ async function release(path: string, options: ReleaseOptions): Promise<ReleaseOu
   const early = guarded || isAfterKill ? await connectEarly(found, options) : undefined;
   using _ = early?.closer;
   if (isAfterKill) early?.closer.connectAfterKill();
-  const locking = lockWithin(file, lockLimitMs, signal);
-  const turn = { act: "The outer guard", timeoutMs: OUTER_TURN_MS };
-  if (endsOuterGuard) await abandonAfter(() => locking, turn).catch(() => endGuardScope(signal));
-  if (!await locking) return { kind: "still-held" };
+  if (!await lockWithin(file, lockLimitMs, signal)) return { kind: "still-held" };
   const [isCurrent, content] = await Promise.all([isAt(path, found.info), readContent(file)]);
   // The file was deleted before the lock was released, by a graceful shutdown or another release.
   if (!isCurrent) return { kind: "no-file" };
-  if (endsOuterGuard) await endGuardScope(signal);
   const outcome = await releaseLocked(content, { ...options, early, info: found.info });
   if (outcome.kind !== "released" && outcome.kind !== "already-over") return outcome;
   await file.truncate();

@@ -6,17 +6,19 @@ import { HostUnits } from "./host_units.ts";
 const GUARD_TURN_MS = 10;
 
 /**
- * Kills the units of a dead daemon unless their guard does, and returns when they are gone or the signal aborts. It
- * asks only the kernel. Members that need more than a kill are left to the cleanup, whose order they depend on.
+ * Kills the units of a dead daemon unless their guard does. It asks only the kernel, and rejects if the signal aborts
+ * before they are gone. Returns false for members that need more than a kill, which are left to the cleanup.
  */
 export async function killAfterGuard(
   listed: readonly string[],
   signal: AbortSignal,
-): Promise<void> {
+): Promise<boolean> {
   const host = new HostUnits(listed);
   const areGone = (): Promise<boolean> =>
     Promise.resolve(!host.gates.arePrepared() && !host.members.some((one) => host.isPresent(one)));
-  if (await poll(areGone, Boolean, { timeoutMs: GUARD_TURN_MS, intervalMs: 1, signal })) return;
-  if (host.endWithKill) killUnits(host);
-  await poll(areGone, Boolean, { timeoutMs: Infinity, intervalMs: 1, signal });
+  if (!await poll(areGone, Boolean, { timeoutMs: GUARD_TURN_MS, intervalMs: 1, signal })) {
+    if (host.endWithKill) killUnits(host);
+    await poll(areGone, Boolean, { timeoutMs: Infinity, intervalMs: 1, signal });
+  }
+  return host.endWithKill;
 }

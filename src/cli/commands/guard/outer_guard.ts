@@ -4,7 +4,7 @@ import { createLogger } from "../../../base/log/logger.ts";
 import { LineWriter, readChunks } from "../../../base/text/lines.ts";
 import { KillTimer } from "../../../os/kill_timer.ts";
 import { DaemonLog } from "../../../os/log/daemon_log.ts";
-import { enterGuardScope } from "../../../supervisor/release/guard_scope.ts";
+import { enterGuardScope, holdBackStopPost } from "../../../supervisor/release/guard_scope.ts";
 import {
   BEFORE_STOP_POST_MS,
   peekRecord,
@@ -15,7 +15,7 @@ import { killAfterGuard } from "../../../supervisor/units/late_kill.ts";
 import { runAddressGuard } from "../../../supervisor/virtual_ip/address_guard.ts";
 import type { CommandContext } from "../../command_context.ts";
 
-/** The next leader starts its units within this time. An exit would take processor time from a server on this host. */
+/** The next leader starts its units within this time. An exit or a restart would take processor time from ZooKeeper here. */
 const FAILOVER_MS = 200;
 
 /**
@@ -33,23 +33,27 @@ export async function guardOutsideUnit(
   const preparing = [enterGuardScope({ logger, signal }), prepareRelease(sessionFile, signal)];
   try {
     using killTimer = new KillTimer();
+    let isServiceGone = false;
     await runAddressGuard(readChunks(Deno.stdin), new LineWriter(Deno.stdout), {
       killTimer,
-      endProgram: (signal) => endUnits(sessionFile, signal),
+      endProgram: async (signal) => void (isServiceGone = await endUnits(sessionFile, signal)),
     });
+    using _ = isServiceGone ? await holdBackStopPost(sessionFile, signal) : undefined;
     const limits = { isOutsideUnit: true, isAfterKill: true, closeLimitMs: BEFORE_STOP_POST_MS };
-    await releaseSession(sessionFile, { ...limits, logger, signal });
-    await sleep(FAILOVER_MS, signal);
+    const { kind } = await releaseSession(sessionFile, { ...limits, logger, signal });
+    if (kind === "released" || kind === "no-file") await sleep(FAILOVER_MS, signal);
   } finally {
     finished.abort();
     await Promise.all(preparing);
   }
 }
 
-/** The session file of a daemon unit is in /run. */
-async function endUnits(sessionFile: string, signal: AbortSignal): Promise<void> {
-  const { workloads = [] } = await abortable(peekRecord(sessionFile), signal) ?? {};
-  for (const { afterStop } of workloads) {
-    if (afterStop?.units) await killAfterGuard(afterStop.units, signal);
-  }
+/** Returns whether nothing of the program is left to release. The session file of a daemon unit is in /run. */
+async function endUnits(sessionFile: string, signal: AbortSignal): Promise<boolean> {
+  const { workloads = [], watchdog } = await abortable(peekRecord(sessionFile), signal) ?? {};
+  const results = await Promise.all(workloads.map(async ({ afterStop }) => {
+    const { units, argv, drbd } = afterStop ?? {};
+    return units !== undefined && await killAfterGuard(units, signal) && !argv && !drbd;
+  }));
+  return results.length > 0 && results.every(Boolean) && watchdog === undefined;
 }

@@ -1,4 +1,5 @@
 import { resolve } from "node:path";
+import { endGuardScope } from "../../../supervisor/release/guard_scope.ts";
 import {
   BEFORE_STOP_POST_MS,
   prepareRelease,
@@ -44,13 +45,14 @@ export async function release(context: CommandContext): Promise<number> {
   await using log = new DaemonLog();
   const logger = createLogger("release", { write: log.write });
   const path = resolve(context.workingDirectory, file);
+  const { signal } = new AbortController();
+  // Only ExecStopPost= has this variable, so the daemon is dead.
+  if (context.environment.SERVICE_RESULT) await endGuardScope(signal);
   const outcome = options.flag("wait")
     ? await releaseAtExit(path, logger)
     : await releaseSession(path, {
       logger,
-      signal: new AbortController().signal,
-      // Only ExecStopPost= has this variable, so the daemon is dead.
-      endsOuterGuard: Boolean(context.environment.SERVICE_RESULT),
+      signal,
       ...delaysRestart(context) &&
         { closeLimitMs: BEFORE_RESTART_MS, leaderCloseLimitMs: BEFORE_LEADER_RESTART_MS },
     });
