@@ -5,7 +5,7 @@ endif
 .DEFAULT_GOAL := help
 # Also under -j: `make stop run` would start what it stops.
 .NOTPARALLEL:
-.PHONY: help run stop test test-all test-operations test-simulation test-server ci release-check check coverage interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures recording fmt clean
+.PHONY: help run stop test test-all test-operations test-simulation test-server ci release-check check coverage interop interop-extra faults soak bench build launcher dist packages test-packages test-vm notices prom-client newest manual pictures fmt clean
 
 help: ## Prints this list
 	@sed -n 's/^\([a-z-]*\):.*## \(.*\)/  make \1\t\2/p' Makefile | expand -t 24
@@ -93,9 +93,6 @@ pictures: ## Generates the pictures of the web page in docs/pictures; needs Chro
 	@tools/apt.sh chromium-headless-shell=chromium-headless-shell
 	@mkdir -p docs/pictures
 	@tools/deno.sh run --no-check --allow-all tools/docs/pictures.ts docs/pictures
-
-recording: build ## Records docs/failover.md: a cluster and its failover on a terminal
-	@tools/docs/recording.sh
 
 fmt: ## Formats the sources
 	@tools/deno.sh fmt

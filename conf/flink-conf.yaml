@@ -77,13 +77,13 @@ high-availability.zookeeper.client.session-timeout: 10 s
 # masterd.storage.s3.credentials-file: /etc/masterd/s3.credentials
 # masterd.storage.s3.profile: default
 
-# For S3 or HDFS servers with a private CA or client certificates. For Apache Knox, see docs/secure-storage.md.
+# For S3 or HDFS servers with a private CA or client certificates. For Apache Knox, see docs/reference/storage.md.
 # masterd.storage.tls.ca-file: /etc/masterd/storage-ca.pem
 # masterd.storage.tls.cert-file: /etc/masterd/client.pem
 # masterd.storage.tls.key-file: /etc/masterd/client.key
 
 # A file with one token per line: its name, its roles (read, operate, worker), and at least 16 characters; see
-# docs/access-control.md. Without this file, workers need no token, and only the leader's command can change entries.
+# docs/security.md#tokens-and-roles. Without this file, workers need no token, and only the leader's command can change entries.
 # masterd.token-file: conf/tokens
 # With false, status, events and metrics require a token, too.
 # masterd.anonymous-read: true
@@ -101,7 +101,7 @@ high-availability.zookeeper.client.session-timeout: 10 s
 jobmanager.bind-host: localhost
 rest.bind-address: localhost
 
-# Behind a reverse proxy: the URL of each master, and how other hosts connect to the proxy. See docs/https.md.
+# Behind a reverse proxy: the URL of each master, and how other hosts connect to the proxy. See docs/security.md#reverse-proxy.
 # masterd.rest.public-url: https://ops.example/masterd/{host}
 # masterd.rest.proxy.ca-file: /etc/masterd/tls/ca.pem
 # masterd.rest.proxy.password-file: /etc/masterd/proxy-password
@@ -180,7 +180,7 @@ rest.bind-address: localhost
 # masterd.jobmanager.health-failures: 3
 
 # Host check, which all masters run all the time, also without a command. A leader that fails it switches over to a
-# standby that passes: see docs/host-check.md. Default: no host check.
+# standby that passes: see docs/who-leads.md#host-check. Default: no host check.
 # masterd.jobmanager.check: https://localhost/health
 # masterd.jobmanager.check-ca-file: conf/app-ca.pem
 # masterd.jobmanager.check-interval: 1 s
@@ -188,7 +188,7 @@ rest.bind-address: localhost
 # masterd.jobmanager.check-failures: 3
 # masterd.jobmanager.check-successes: 1
 
-# With hot, the command starts on every master, and must wait for its activation: see docs/hot-standbys.md.
+# With hot, the command starts on every master, and must wait for its activation: see docs/program.md#hot-standbys.
 # masterd.jobmanager.standby: cold
 
 # The signal that stops the command, and the time until SIGKILL in a planned stop.
@@ -247,7 +247,7 @@ rest.bind-address: localhost
 # Addresses that move to the leader's host. The masters need CAP_NET_ADMIN and CAP_NET_RAW.
 # masterd.jobmanager.virtual-ip: 10.0.0.9/24 on eth0, fd00::9/64 on eth0
 
-# With guard, they need only the last 0.1 s of a lease instead of 2.3 s: see docs/virtual-ip.md.
+# With guard, they need only the last 0.1 s of a lease instead of 2.3 s: see docs/clients.md.
 # masterd.jobmanager.virtual-ip-removal: kernel
 
 # Command that runs on each worker, and what happens to it when the leader changes: restart, signal (SIGHUP) or none.

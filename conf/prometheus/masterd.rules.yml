@@ -53,7 +53,7 @@ groups:
           severity: warning
         annotations:
           summary: "The lease of {{ $labels.instance }} is down to {{ $value | humanizeDuration }}"
-          description: "Its heartbeat is not acknowledged: ZooKeeper is slow or out of reach. It stops leading when the lease ends. See docs/several-hosts.md#failover-time"
+          description: "Its heartbeat is not acknowledged: ZooKeeper is slow or out of reach. It stops leading when the lease ends. See docs/failover-time.md"
 
       # increase() extrapolates, so it can be slightly higher than the actual number, but not lower.
       - alert: MasterdFlapping
@@ -199,7 +199,7 @@ groups:
           severity: warning
         annotations:
           summary: "ZooKeeper answers {{ $labels.instance }} slowly"
-          description: "One of a hundred heartbeats takes {{ $value | humanizeDuration }} or longer, more than a tenth of the session timeout. See docs/several-hosts.md#failover-time"
+          description: "One of a hundred heartbeats takes {{ $value | humanizeDuration }} or longer, more than a tenth of the session timeout. See docs/failover-time.md"
 
   # For Apache Flink, with the ports of masterd.flink.status-port as targets. The alerts above apply, too.
   - name: masterd-flink

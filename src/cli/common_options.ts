@@ -44,11 +44,15 @@ export const JSON_OUTPUT: OptionSpecs = { "json": flag("Prints JSON") };
 /** Options of the commands that read the configuration and can print JSON. */
 export const REPORTING: OptionSpecs = { ...JSON_OUTPUT, ...COMMON };
 
+/** For the help of each command that `requireKey()` can refuse. */
+export const NO_KEY_EXIT_CODE = "  77  the command needs the key of ZooKeeper, and cannot read it";
+
 /** The exit codes in the help of the commands that call other hosts. */
 export const HOST_EXIT_CODES = [
   "Exit codes (if hosts fail, the code is that of the first one):",
   "   0  success on all hosts",
   "   1  refused, or a host failed",
+  NO_KEY_EXIT_CODE,
   "  78  invalid configuration",
   " 124  a host did not respond within MASTERD_SSH_TIMEOUT",
   " 127  a host lacks masterd or another program",

@@ -97,7 +97,7 @@ export async function enterMaintenance(
     if (isForced || findMaintenance(state.entries, entry.name)) {
       if (await write(zk, entries, { ...options, version })) break;
     } else if (others.length === 0) {
-      return { kind: "refused", problem: "no other master takes part in the election" };
+      return { kind: "refused", problem: "no other master could take over" };
     } else if (leader === undefined && await arePaused(zk, others, options)) {
       return { kind: "refused", problem: "no other master takes over before `masterd resume`" };
     } else if (!leader && first && isAffected(first) && !unpublished) {

@@ -210,7 +210,7 @@ export const FLINK_RULES: readonly Rule<FlinkSnapshot>[] = [
         described(slow)
       }, so a failover waits for its timeout`,
     advice: () =>
-      `With Kerberos, ${SHARE_PRINCIPAL}. If Flink encrypts its connection, let the relay do that: see docs/secure-zookeeper.md`,
+      `With Kerberos, ${SHARE_PRINCIPAL}. If Flink encrypts its connection, let the relay do that: see docs/reference/zookeeper.md#programs-behind-the-relay`,
   }),
   rule({
     name: "well",

@@ -30,79 +30,51 @@ import CONF_SYSTEMD_WATCHDOG_CONF from "../../conf/systemd/watchdog.conf" with {
 import CONF_WORKERS from "../../conf/workers" with { type: "text" };
 import CONF_ZOO_CFG from "../../conf/zoo.cfg" with { type: "text" };
 import DOCS_README_MD from "../../docs/README.md" with { type: "text" };
-import DOCS_ACCESS_CONTROL_MD from "../../docs/access-control.md" with { type: "text" };
 import DOCS_BACKUP_MD from "../../docs/backup.md" with { type: "text" };
-import DOCS_CLIENT_ACCESS_MD from "../../docs/client-access.md" with { type: "text" };
-import DOCS_CLUSTER_MEMORY_MD from "../../docs/cluster-memory.md" with { type: "text" };
+import DOCS_CLIENTS_MD from "../../docs/clients.md" with { type: "text" };
 import DOCS_DISKS_MD from "../../docs/disks.md" with { type: "text" };
 import DOCS_DRBD_MD from "../../docs/drbd.md" with { type: "text" };
-import DOCS_FAILOVER_MD from "../../docs/failover.md" with { type: "text" };
-import DOCS_FAILSAFE_MD from "../../docs/failsafe.md" with { type: "text" };
+import DOCS_FAILOVER_TIME_MD from "../../docs/failover-time.md" with { type: "text" };
 import DOCS_FENCING_MD from "../../docs/fencing.md" with { type: "text" };
 import DOCS_FILES_MD from "../../docs/files.md" with { type: "text" };
 import DOCS_FLINK_EXAMPLE_MD from "../../docs/flink-example.md" with { type: "text" };
-import DOCS_FLINK_JOBS_MD from "../../docs/flink-jobs.md" with { type: "text" };
 import DOCS_FLINK_MD from "../../docs/flink.md" with { type: "text" };
 import DOCS_GUARANTEES_MD from "../../docs/guarantees.md" with { type: "text" };
 import DOCS_HOOKS_MD from "../../docs/hooks.md" with { type: "text" };
-import DOCS_HOST_CHECK_MD from "../../docs/host-check.md" with { type: "text" };
-import DOCS_HOT_STANDBYS_MD from "../../docs/hot-standbys.md" with { type: "text" };
 import DOCS_HOW_IT_WORKS_MD from "../../docs/how-it-works.md" with { type: "text" };
-import DOCS_HTTPS_MD from "../../docs/https.md" with { type: "text" };
 import DOCS_INSTALLATION_MD from "../../docs/installation.md" with { type: "text" };
 import DOCS_INTERNALS_DEPLOYMENT_MD from "../../docs/internals/deployment.md" with { type: "text" };
 import DOCS_INTERNALS_DEVELOPMENT_MD from "../../docs/internals/development.md" with { type: "text" };
-import DOCS_INTERNALS_DRBD_MD from "../../docs/internals/drbd.md" with { type: "text" };
 import DOCS_INTERNALS_ELECTION_MD from "../../docs/internals/election.md" with { type: "text" };
 import DOCS_INTERNALS_FENCING_MD from "../../docs/internals/fencing.md" with { type: "text" };
+import DOCS_INTERNALS_GUARANTEES_MD from "../../docs/internals/guarantees.md" with { type: "text" };
 import DOCS_INTERNALS_REPORTING_MD from "../../docs/internals/reporting.md" with { type: "text" };
 import DOCS_INTERNALS_STATE_MD from "../../docs/internals/state.md" with { type: "text" };
 import DOCS_INTERNALS_SUPERVISION_MD from "../../docs/internals/supervision.md" with { type: "text" };
-import DOCS_KEEPALIVED_MD from "../../docs/keepalived.md" with { type: "text" };
+import DOCS_MIGRATION_MD from "../../docs/migration.md" with { type: "text" };
 import DOCS_MONITORING_MD from "../../docs/monitoring.md" with { type: "text" };
-import DOCS_NOTIFICATIONS_MD from "../../docs/notifications.md" with { type: "text" };
 import DOCS_OCF_MD from "../../docs/ocf.md" with { type: "text" };
 import DOCS_OPENAPI_YAML from "../../docs/openapi.yaml" with { type: "text" };
 import DOCS_OPERATIONS_MD from "../../docs/operations.md" with { type: "text" };
-import DOCS_PACEMAKER_MD from "../../docs/pacemaker.md" with { type: "text" };
-import DOCS_PROGRAM_CONTROL_MD from "../../docs/program-control.md" with { type: "text" };
 import DOCS_PROGRAM_MD from "../../docs/program.md" with { type: "text" };
 import DOCS_REFERENCE_BUILDING_MD from "../../docs/reference/building.md" with { type: "text" };
 import DOCS_REFERENCE_COMMANDS_MD from "../../docs/reference/commands.md" with { type: "text" };
 import DOCS_REFERENCE_CONFIGURATION_MD from "../../docs/reference/configuration.md" with { type: "text" };
-import DOCS_REFERENCE_DAEMON_UNITS_MD from "../../docs/reference/daemon-units.md" with { type: "text" };
-import DOCS_REFERENCE_DEPLOYMENT_MD from "../../docs/reference/deployment.md" with { type: "text" };
-import DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD from "../../docs/reference/embedded-zookeeper.md" with { type: "text" };
 import DOCS_REFERENCE_FINDINGS_MD from "../../docs/reference/findings.md" with { type: "text" };
 import DOCS_REFERENCE_FLINK_MD from "../../docs/reference/flink.md" with { type: "text" };
-import DOCS_REFERENCE_GLOSSARY_MD from "../../docs/reference/glossary.md" with { type: "text" };
+import DOCS_REFERENCE_HOSTS_MD from "../../docs/reference/hosts.md" with { type: "text" };
 import DOCS_REFERENCE_HTTP_API_MD from "../../docs/reference/http-api.md" with { type: "text" };
 import DOCS_REFERENCE_METRICS_MD from "../../docs/reference/metrics.md" with { type: "text" };
-import DOCS_REFERENCE_MOVES_MD from "../../docs/reference/moves.md" with { type: "text" };
-import DOCS_REFERENCE_NOTIFICATIONS_MD from "../../docs/reference/notifications.md" with { type: "text" };
 import DOCS_REFERENCE_PERFORMANCE_MD from "../../docs/reference/performance.md" with { type: "text" };
-import DOCS_REFERENCE_PROCESSES_MD from "../../docs/reference/processes.md" with { type: "text" };
-import DOCS_REFERENCE_PROGRAM_UNITS_MD from "../../docs/reference/program-units.md" with { type: "text" };
-import DOCS_REFERENCE_RELOAD_MD from "../../docs/reference/reload.md" with { type: "text" };
 import DOCS_REFERENCE_REPORTS_MD from "../../docs/reference/reports.md" with { type: "text" };
-import DOCS_REFERENCE_SAVED_FILES_MD from "../../docs/reference/saved-files.md" with { type: "text" };
 import DOCS_REFERENCE_STORAGE_MD from "../../docs/reference/storage.md" with { type: "text" };
-import DOCS_REFERENCE_ZOO_CFG_MD from "../../docs/reference/zoo-cfg.md" with { type: "text" };
-import DOCS_REFERENCE_ZOOKEEPER_LOGINS_MD from "../../docs/reference/zookeeper-logins.md" with { type: "text" };
+import DOCS_REFERENCE_ZOOKEEPER_MD from "../../docs/reference/zookeeper.md" with { type: "text" };
 import DOCS_RUN_MD from "../../docs/run.md" with { type: "text" };
-import DOCS_SECURE_STORAGE_MD from "../../docs/secure-storage.md" with { type: "text" };
-import DOCS_SECURE_ZOOKEEPER_MD from "../../docs/secure-zookeeper.md" with { type: "text" };
-import DOCS_SEVERAL_HOSTS_MD from "../../docs/several-hosts.md" with { type: "text" };
-import DOCS_STATE_MD from "../../docs/state.md" with { type: "text" };
-import DOCS_SYSTEMD_MD from "../../docs/systemd.md" with { type: "text" };
+import DOCS_SECURITY_MD from "../../docs/security.md" with { type: "text" };
 import DOCS_TROUBLESHOOTING_MD from "../../docs/troubleshooting.md" with { type: "text" };
 import DOCS_TUTORIAL_MD from "../../docs/tutorial.md" with { type: "text" };
-import DOCS_UNITS_MD from "../../docs/units.md" with { type: "text" };
 import DOCS_UPGRADE_MD from "../../docs/upgrade.md" with { type: "text" };
-import DOCS_VIRTUAL_IP_MD from "../../docs/virtual-ip.md" with { type: "text" };
-import DOCS_WATCHDOG_MD from "../../docs/watchdog.md" with { type: "text" };
 import DOCS_WHO_LEADS_MD from "../../docs/who-leads.md" with { type: "text" };
-import DOCS_ZOOKEEPER_SERVERS_MD from "../../docs/zookeeper-servers.md" with { type: "text" };
 import EXAMPLES_ANSIBLE_README_MD from "../../examples/ansible/README.md" with { type: "text" };
 import EXAMPLES_ANSIBLE_APPLY_YML from "../../examples/ansible/apply.yml" with { type: "text" };
 import EXAMPLES_ANSIBLE_INVENTORY from "../../examples/ansible/inventory" with { type: "text" };
@@ -186,79 +158,51 @@ export const BUNDLED_FILES: Readonly<Record<string, string>> = {
   "conf.example/workers": CONF_WORKERS,
   "conf.example/zoo.cfg": CONF_ZOO_CFG,
   "docs/README.md": DOCS_README_MD,
-  "docs/access-control.md": DOCS_ACCESS_CONTROL_MD,
   "docs/backup.md": DOCS_BACKUP_MD,
-  "docs/client-access.md": DOCS_CLIENT_ACCESS_MD,
-  "docs/cluster-memory.md": DOCS_CLUSTER_MEMORY_MD,
+  "docs/clients.md": DOCS_CLIENTS_MD,
   "docs/disks.md": DOCS_DISKS_MD,
   "docs/drbd.md": DOCS_DRBD_MD,
-  "docs/failover.md": DOCS_FAILOVER_MD,
-  "docs/failsafe.md": DOCS_FAILSAFE_MD,
+  "docs/failover-time.md": DOCS_FAILOVER_TIME_MD,
   "docs/fencing.md": DOCS_FENCING_MD,
   "docs/files.md": DOCS_FILES_MD,
   "docs/flink-example.md": DOCS_FLINK_EXAMPLE_MD,
-  "docs/flink-jobs.md": DOCS_FLINK_JOBS_MD,
   "docs/flink.md": DOCS_FLINK_MD,
   "docs/guarantees.md": DOCS_GUARANTEES_MD,
   "docs/hooks.md": DOCS_HOOKS_MD,
-  "docs/host-check.md": DOCS_HOST_CHECK_MD,
-  "docs/hot-standbys.md": DOCS_HOT_STANDBYS_MD,
   "docs/how-it-works.md": DOCS_HOW_IT_WORKS_MD,
-  "docs/https.md": DOCS_HTTPS_MD,
   "docs/installation.md": DOCS_INSTALLATION_MD,
   "docs/internals/deployment.md": DOCS_INTERNALS_DEPLOYMENT_MD,
   "docs/internals/development.md": DOCS_INTERNALS_DEVELOPMENT_MD,
-  "docs/internals/drbd.md": DOCS_INTERNALS_DRBD_MD,
   "docs/internals/election.md": DOCS_INTERNALS_ELECTION_MD,
   "docs/internals/fencing.md": DOCS_INTERNALS_FENCING_MD,
+  "docs/internals/guarantees.md": DOCS_INTERNALS_GUARANTEES_MD,
   "docs/internals/reporting.md": DOCS_INTERNALS_REPORTING_MD,
   "docs/internals/state.md": DOCS_INTERNALS_STATE_MD,
   "docs/internals/supervision.md": DOCS_INTERNALS_SUPERVISION_MD,
-  "docs/keepalived.md": DOCS_KEEPALIVED_MD,
+  "docs/migration.md": DOCS_MIGRATION_MD,
   "docs/monitoring.md": DOCS_MONITORING_MD,
-  "docs/notifications.md": DOCS_NOTIFICATIONS_MD,
   "docs/ocf.md": DOCS_OCF_MD,
   "docs/openapi.yaml": DOCS_OPENAPI_YAML,
   "docs/operations.md": DOCS_OPERATIONS_MD,
-  "docs/pacemaker.md": DOCS_PACEMAKER_MD,
-  "docs/program-control.md": DOCS_PROGRAM_CONTROL_MD,
   "docs/program.md": DOCS_PROGRAM_MD,
   "docs/reference/building.md": DOCS_REFERENCE_BUILDING_MD,
   "docs/reference/commands.md": DOCS_REFERENCE_COMMANDS_MD,
   "docs/reference/configuration.md": DOCS_REFERENCE_CONFIGURATION_MD,
-  "docs/reference/daemon-units.md": DOCS_REFERENCE_DAEMON_UNITS_MD,
-  "docs/reference/deployment.md": DOCS_REFERENCE_DEPLOYMENT_MD,
-  "docs/reference/embedded-zookeeper.md": DOCS_REFERENCE_EMBEDDED_ZOOKEEPER_MD,
   "docs/reference/findings.md": DOCS_REFERENCE_FINDINGS_MD,
   "docs/reference/flink.md": DOCS_REFERENCE_FLINK_MD,
-  "docs/reference/glossary.md": DOCS_REFERENCE_GLOSSARY_MD,
+  "docs/reference/hosts.md": DOCS_REFERENCE_HOSTS_MD,
   "docs/reference/http-api.md": DOCS_REFERENCE_HTTP_API_MD,
   "docs/reference/metrics.md": DOCS_REFERENCE_METRICS_MD,
-  "docs/reference/moves.md": DOCS_REFERENCE_MOVES_MD,
-  "docs/reference/notifications.md": DOCS_REFERENCE_NOTIFICATIONS_MD,
   "docs/reference/performance.md": DOCS_REFERENCE_PERFORMANCE_MD,
-  "docs/reference/processes.md": DOCS_REFERENCE_PROCESSES_MD,
-  "docs/reference/program-units.md": DOCS_REFERENCE_PROGRAM_UNITS_MD,
-  "docs/reference/reload.md": DOCS_REFERENCE_RELOAD_MD,
   "docs/reference/reports.md": DOCS_REFERENCE_REPORTS_MD,
-  "docs/reference/saved-files.md": DOCS_REFERENCE_SAVED_FILES_MD,
   "docs/reference/storage.md": DOCS_REFERENCE_STORAGE_MD,
-  "docs/reference/zoo-cfg.md": DOCS_REFERENCE_ZOO_CFG_MD,
-  "docs/reference/zookeeper-logins.md": DOCS_REFERENCE_ZOOKEEPER_LOGINS_MD,
+  "docs/reference/zookeeper.md": DOCS_REFERENCE_ZOOKEEPER_MD,
   "docs/run.md": DOCS_RUN_MD,
-  "docs/secure-storage.md": DOCS_SECURE_STORAGE_MD,
-  "docs/secure-zookeeper.md": DOCS_SECURE_ZOOKEEPER_MD,
-  "docs/several-hosts.md": DOCS_SEVERAL_HOSTS_MD,
-  "docs/state.md": DOCS_STATE_MD,
-  "docs/systemd.md": DOCS_SYSTEMD_MD,
+  "docs/security.md": DOCS_SECURITY_MD,
   "docs/troubleshooting.md": DOCS_TROUBLESHOOTING_MD,
   "docs/tutorial.md": DOCS_TUTORIAL_MD,
-  "docs/units.md": DOCS_UNITS_MD,
   "docs/upgrade.md": DOCS_UPGRADE_MD,
-  "docs/virtual-ip.md": DOCS_VIRTUAL_IP_MD,
-  "docs/watchdog.md": DOCS_WATCHDOG_MD,
   "docs/who-leads.md": DOCS_WHO_LEADS_MD,
-  "docs/zookeeper-servers.md": DOCS_ZOOKEEPER_SERVERS_MD,
   "examples/ansible/README.md": EXAMPLES_ANSIBLE_README_MD,
   "examples/ansible/apply.yml": EXAMPLES_ANSIBLE_APPLY_YML,
   "examples/ansible/inventory": EXAMPLES_ANSIBLE_INVENTORY,

@@ -19,6 +19,11 @@ export const WRITTEN_SUMS = ".sha256sums";
 /** The files of an installation that list the checksums of what masterd has put there. */
 export const SUM_FILES = [WRITTEN_SUMS, "SHA256SUMS", "current/sha256sums"];
 
+/** Whether an upgrade removes this file once no version has it. Examples stay, because a configuration may run them. */
+export function isManualPage(path: string): boolean {
+  return /^docs\/(?:[\w-]+\/)*[\w-]+\.md$/.test(path);
+}
+
 /** tools/build/binary.sh moves them from the module to an appended file. A plain `deno compile` does not. */
 export async function readBundledFiles(): Promise<BundledFiles> {
   const file = appendedFiles().find(({ name }) => name === "files.json");
@@ -27,8 +32,9 @@ export async function readBundledFiles(): Promise<BundledFiles> {
 }
 
 /**
- * Writes the files that are missing, and replaces the unchanged ones of another version. `kept` are the files that the
- * operator has changed, and `outdated` those of them that this version changes, too.
+ * Writes the files that are missing, replaces the unchanged ones of another version, and removes its unchanged pages that
+ * this version lacks. `kept` are the files that the operator has changed, and `outdated` those of them that this
+ * version changes, too.
  */
 export function writeBundledFiles(
   files: BundledFiles,
@@ -40,12 +46,13 @@ export function writeBundledFiles(
   const written: string[] = [];
   const kept: string[] = [];
   const outdated: string[] = [];
+  const isRecorded = (path: string, text: string): boolean =>
+    records.some((sums) => sums.get(path) === sha256(text));
   for (const [path, text] of Object.entries(files)) {
     const old = read(path);
-    const isRecorded = (text: string) => records.some((sums) => sums.get(path) === sha256(text));
-    if (old !== undefined && old !== text && !isRecorded(old)) {
+    if (old !== undefined && old !== text && !isRecorded(path, old)) {
       kept.push(path);
-      if (!isRecorded(text)) outdated.push(path);
+      if (!isRecorded(path, text)) outdated.push(path);
       continue;
     }
     sums.set(path, sha256(text));
@@ -54,6 +61,15 @@ export function writeBundledFiles(
     written.push(path);
   }
   if (written.length > 0) installFile(join(homeDir, WRITTEN_SUMS), { text: formatSums(sums) });
+  for (const path of new Set(records.flatMap((sums) => [...sums.keys()]))) {
+    if (!isManualPage(path) || path in files) continue;
+    try {
+      const old = read(path);
+      if (old !== undefined && isRecorded(path, old)) Deno.removeSync(join(homeDir, path));
+    } catch {
+      // A page that this user may not remove must not keep a cluster from starting.
+    }
+  }
   return { written, kept, outdated };
 }
 

@@ -89,7 +89,7 @@ restrict_access() {
     printf '[Service]\nLoadCredential=masterd.token-file:/root/tokens\n' \
       >"/run/systemd/system/masterd-${unit}.service.d/access.conf"
   done
-  sed -n '/^CapabilityBoundingSet=/,/^RuntimeDirectoryMode=/p' /test/clone/docs/access-control.md \
+  sed -n '/^CapabilityBoundingSet=/,/^RuntimeDirectoryMode=/p' /test/clone/docs/security.md \
     >>/run/systemd/system/masterd-jobmanager@.service.d/access.conf
   command_user=nobody
   echo "masterd.jobmanager.user: ${command_user}" >>"${conf}/flink-conf.yaml"

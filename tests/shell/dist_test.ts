@@ -139,7 +139,7 @@ Deno.test("dist.sh packs everything a host needs into one directory, without unt
       "README.md",
       "CHANGELOG.md",
       "LICENSE",
-      "docs/several-hosts.md",
+      "docs/installation.md",
       "SHA256SUMS",
     ]
   ) {

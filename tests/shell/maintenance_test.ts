@@ -60,7 +60,7 @@ Deno.test("maintenance and failback in a cluster from init", async (test) => {
       await masterd(0, `maintenance on ${a} --reason disk`),
       RegExp(`${b} leads, without a standby`),
     );
-    assert.match(await masterd(1, `maintenance on ${b}`), /no other master takes part/);
+    assert.match(await masterd(1, `maintenance on ${b}`), /no other master could take over/);
     assert.match(await masterd(1, `switchover ${a}`), /cannot lead: it is in maintenance/);
     await installation.run("jobmanager.sh", ["stop", "localhost", `${preferred}`]);
     const started = await masterd(0, "start-cluster --wait");

@@ -226,7 +226,7 @@ Deno.test("the data of a server is private, and that of an embedded one moves as
   assert.match(await masterd(home, "secure", 1), /masterd stop-cluster/);
   await masterd(home, "stop-cluster");
   assert.match(await masterd(home, "secure", 1), /data of the embedded server/);
-  const page = await Deno.readTextFile(new URL("../../docs/secure-zookeeper.md", import.meta.url));
+  const page = await Deno.readTextFile(new URL("../../docs/security.md", import.meta.url));
   for (const line of /```sh\n([^`]*state export[^`]*)\n```/.exec(page)![1]!.split("\n")) {
     const [program, ...args] = line.split(" ");
     if (program === "mv") await rename(home.path(args[0]!), home.path(args[1]!));

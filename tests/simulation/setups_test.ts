@@ -1,72 +1,23 @@
 /** Each setup of the manual, with the times of `init`, under each loss of one host other than the leader's. */
 import assert from "node:assert/strict";
-import { KEYS } from "../../src/config/keys.ts";
 import { leaseBudget } from "../../src/election/lease.ts";
-import { type PlannedTiming, planTiming } from "../../src/hosts/init/timing.ts";
-import { defaultTimeoutMs, FEED_INTERVAL_MS } from "../../src/supervisor/watchdog/timing.ts";
+import type { PlannedTiming } from "../../src/hosts/init/timing.ts";
 import { shortOrFull } from "../support/full_run.ts";
+import { planOfSetup, SETUPS } from "../unit/docs/setups.ts";
 import type { Cluster, Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { runScenario, scenario } from "./scenario.ts";
 import type { World } from "./world.ts";
 
-const ADDRESS = { [KEYS.virtualIp.name]: "10.0.0.9/24" };
-const UNIT = { [KEYS.jobmanagerUnits.name]: "app" };
-const KILLED = { ...UNIT, [KEYS.jobmanagerCleanupReserve.name]: "if-needed" };
-const FENCE = { [KEYS.fenceAgent.name]: "fence_ipmilan" };
-const HOOK = { [KEYS.jobmanagerAfterStop.name]: "true" };
-const WATCHDOG = { [KEYS.watchdog.name]: "/dev/watchdog" };
-const LATE_RESET = { ...FENCE, ...WATCHDOG, [KEYS.watchdogReserve.name]: "none" };
-const DRBD = {
-  ...WATCHDOG,
-  ...UNIT,
-  ...ADDRESS,
-  [KEYS.jobmanagerDrbd.name]: "r0",
-  [KEYS.jobmanagerAfterStopTimeout.name]: "10s",
-};
-
-type Setup = PlannedTiming & { hostStallMs: number };
-
-function plan(
-  given: Record<string, string>,
-  { failoverMs, isSecure }: { failoverMs?: number; isSecure?: boolean } = {},
-): Setup {
-  const timing = planTiming(new Map(Object.entries(given)), failoverMs, { isSecure });
-  const { name } = KEYS.jobmanagerAfterStopTimeout;
-  const hasCleanup = [UNIT, HOOK].some((one) => Object.keys(one)[0]! in given);
-  const resetMs = KEYS.watchdog.name in given
-    ? defaultTimeoutMs(hasCleanup ? 1000 * parseInt(given[name] ?? "2") : 0) - FEED_INTERVAL_MS
-    : Infinity;
-  return { ...timing, hostStallMs: Math.min(timing.toleratedMs, resetMs) };
+const TIMINGS: Record<string, PlannedTiming[]> = {};
+for (
+  const [name, calls] of Object.entries({
+    ...SETUPS,
+    "`--failover-time 2s`": ["--command app --failover-time 2s"],
+  })
+) {
+  TIMINGS[name] = (await Promise.all(calls.map(planOfSetup))).map(({ timing }) => timing);
 }
-
-/** The rows of "Times for each setup". */
-const ROWS: Record<string, Setup[]> = {
-  "none, or `--virtual-ip`": [plan({}, { isSecure: true }), plan(ADDRESS, { isSecure: true })],
-  "`--no-secure`, or only `localhost`": [plan({}), plan(ADDRESS)],
-  "`--unit`, if a kill ends the units": [
-    plan(KILLED),
-    plan({ ...KILLED, ...ADDRESS }, { isSecure: true }),
-  ],
-  "other units, or `--after-stop`": [plan(UNIT), plan(HOOK)],
-  "`--fence` with units, also with `--watchdog`": [UNIT, KILLED, { ...UNIT, ...LATE_RESET }].map((
-    one,
-  ) => plan({ ...FENCE, ...one })),
-  "`--fence` and [`--drbd`](drbd.md#failover-time)": [
-    plan({ ...DRBD, ...LATE_RESET }, { isSecure: true }),
-  ],
-  "`--watchdog`": [plan(WATCHDOG)],
-  "`--watchdog` with units": [plan({ ...WATCHDOG, ...UNIT, ...ADDRESS })],
-  "`--watchdog` with a hook": [plan({ ...WATCHDOG, ...HOOK })],
-  "`--drbd` as in its guide, but without `--fence`": [plan(DRBD, { isSecure: true })],
-  "`--failover-time 1500ms`": [plan({}, { failoverMs: 1500 })],
-  "`--failover-time 10s`": [plan({}, { failoverMs: 10_000 })],
-  "the same with `--virtual-ip`": [plan(ADDRESS, { failoverMs: 10_000 })],
-};
-const SETUPS = {
-  ...ROWS,
-  "`--failover-time 2s`": [plan({}, { failoverMs: 2000 })],
-};
 
 interface Loss {
   host: "standby" | "witness";
@@ -106,7 +57,7 @@ async function loseHost(cluster: Cluster, loss: Loss): Promise<void> {
   assert.ok(await world.run(4 * sessionTimeoutMs, () => cluster.leader?.server !== undefined));
 }
 
-for (const [name, timings] of Object.entries(SETUPS)) {
+for (const [name, timings] of Object.entries(TIMINGS)) {
   Deno.test(`the command outlasts the loss of another host: ${name}`, async () => {
     const distinct = new Map(timings.map(settingsOf).map((one) => [JSON.stringify(one), one]));
     for (const times of distinct.values()) {
@@ -123,24 +74,10 @@ for (const [name, timings] of Object.entries(SETUPS)) {
   });
 }
 
-Deno.test("the setups are those of the manual", async () => {
-  const page = await Deno.readTextFile(new URL("../../docs/how-it-works.md", import.meta.url));
-  assert.deepEqual(
-    [...page.matchAll(/^\| (.+?) +\| ([\d.]+) s +\| ([\d.]+) s /gm)].map((row) =>
-      row.slice(1).join()
-    ),
-    Object.entries(ROWS).flatMap(([name, timings]) => [
-      ...new Set(
-        timings.map(({ sessionTimeoutMs, hostStallMs }) =>
-          [name, sessionTimeoutMs / 1000, Math.floor(hostStallMs / 100) / 10].join()
-        ),
-      ),
-    ]),
-  );
-});
-
 /** A session of 20 s, and a tolerated stall of 6.45 s. */
-const LONG_RESERVE = settingsOf(plan({ ...WATCHDOG, ...HOOK }));
+const LONG_RESERVE = settingsOf(
+  (await planOfSetup("--command app --watchdog --after-stop true")).timing,
+);
 
 function lostConnections({ trace }: World): number {
   return trace.filter((line) => line.includes("connection lost")).length;

@@ -56,7 +56,7 @@ set_up() {
   unpack
   run "$(sed -n '/^\.\/masterd init/,/^\.\/masterd install-units/p' "${RECIPE}" | sed "s|10.0.0.9/24|10.77.0.100/24 ${TIMING}|")"
   is_healthy
-  run "$(sed -n "/^echo 'masterd.notify/,/^masterd apply/{s/alerts.example/10.77.0.254/;s/^masterd/.\/&/;p}" docs/notifications.md)"
+  run "$(sed -n "/^echo 'masterd.notify/,/^masterd apply/{s/alerts.example/10.77.0.254/;s/^masterd/.\/&/;p}" docs/monitoring.md)"
   has_call '.event == "test"'
   settle
 }

@@ -90,7 +90,7 @@ replacement() {
   wait_for 180 says 'Fencing of host3 fails' 1 ./masterd status
   add_controllers 4
   boot 4
-  run 1 "$(page 'mv conf/fence' operations)"
+  run 1 "$(page 'cp -p conf/fence' operations)"
   was_power_cycled 4
   run 1 './masterd status --wait 240; ./masterd switchover host4:8081'
   pause_machine 4

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Tests docs/keepalived.md: migrates a running keepalived. `keepalived.sh PACKAGES`.
+# Tests docs/migration.md: migrates a running keepalived. `keepalived.sh PACKAGES`.
 set -Eeuo pipefail
 
 # shellcheck source=tests/support/probes.sh
@@ -17,7 +17,7 @@ is_served_by() { [[ "$(curl --noproxy '*' -fs -m "${2:-1}" "http://${ADDRESS}")"
 
 # Prints a code block of the page, with an address in the network of these hosts.
 block() { # NUMBER
-  awk -v wanted="$1" '/^```/ { marks++; next } marks == 2 * wanted - 1' docs/keepalived.md |
+  awk -v wanted="$1" '/^```/ { marks++; next } marks == 2 * wanted - 1' docs/migration.md |
     sed "s/10\.0\.0\.9/${ADDRESS}/"
 }
 

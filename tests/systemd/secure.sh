@@ -78,7 +78,7 @@ replace_key() {
 
 # With the commands of the manual.
 open_again() { # CONF_DIR
-  on 1 "cd $1 && $(grep '^sed -i' docs/secure-zookeeper.md)"
+  on 1 "cd $1 && $(grep '^sed -i' docs/security.md)"
 }
 
 upgraded() {

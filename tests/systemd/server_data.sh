@@ -35,7 +35,7 @@ lose_disks() { # N...
   boot "${@/#/${generation}}"
 }
 
-# The steps of docs/several-hosts.md, and then those of docs/troubleshooting.md.
+# The steps of docs/reference/zookeeper.md, and then those of docs/troubleshooting.md.
 case_witness() {
   new_hosts 1 2 3
   run 1 "./masterd init host1 host2 ${PROGRAM}; ./masterd install-units; echo 4711 | ./masterd state put order"

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Two pairs of hosts share a witness, with the commands of docs/several-hosts.md and the single
+# Two pairs of hosts share a witness, with the commands of docs/installation.md and the single
 # binary. On a busy machine, FAILOVER_MS adds a failover time to `init`.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
@@ -15,7 +15,7 @@ declare -rA FIRST_HOST=([masterd]=1 [mail]=4) ADDRESS=([masterd]=10.77.0.9 [mail
 
 # Prints the commands of the page for a cluster, with an address in the network of these hosts.
 commands_of() { # CLUSTER
-  perl -0ne 'print "$1\0" while /^```sh\n(.*?)\n```/gms' docs/several-hosts.md | grep -z "cd /opt/$1" | tr -d '\0' |
+  perl -0ne 'print "$1\0" while /^```sh\n(.*?)\n```/gms' docs/installation.md | grep -z "cd /opt/$1" | tr -d '\0' |
     sed "s/10\.0\.0\./10.77.0./; s/masterd init/&${FAILOVER_MS:+ --failover-time ${FAILOVER_MS}ms}/"
 }
 

@@ -108,7 +108,7 @@ case_stun() { cluster "${INIT}" && stun_leaders 2; }
 
 case_long_stun() {
   local time
-  time="$(grep -Po '^\| 4 s +\| `\K\w+' docs/several-hosts.md)"
+  time="$(grep -Po '^\| 4 s +\| `\K\w+' docs/failover-time.md)"
   cluster "${INIT} --failover-time ${time}"
   stun_leaders 4
 }
@@ -148,7 +148,7 @@ case_advice() {
 # The steps of the manual, for a cluster that has kept the reserve.
 case_new_times() {
   cluster "${INIT} --skip-checks"
-  perl -0ne 'print $1 =~ s/^ +//gmr if /^ *```yaml\n((?:(?!```).)*cleanup-reserve.*?) *```/ms' docs/units.md |
+  perl -0ne 'print $1 =~ s/^ +//gmr if /^ *```yaml\n((?:(?!```).)*cleanup-reserve.*?) *```/ms' docs/failover-time.md |
     on 1 'cd /opt/masterd/conf && sed -i /session-timeout:/d flink-conf.yaml && cat >>flink-conf.yaml'
   run './masterd deploy-cluster; ./masterd install-units; ./masterd rolling-restart'
   is_healthy

@@ -101,7 +101,7 @@ crash() {
     run "$(sed -n "1s/PID/${pid}/p" <<<"${block}")"
     wait_for 120 has_successor "${terms}"
     (($(count_own_terms) > terms)) || break
-    # The restarted master may be first only if a late heartbeat has bound the standbys: see docs/failsafe.md.
+    # The restarted master may be first only if a late heartbeat has bound the standbys: see docs/who-leads.md.
     (($(count_promises) > promises))
     echo "host2 leads again, because it crashed while promises lasted"
   done
@@ -256,9 +256,8 @@ with_command() {
 readme() {
   local leader
   open_page README.md
-  # tests/example runs the first block, and tests/shell/flink_example_test.ts the second.
+  # tests/example runs the first block, and tests/shell/flink_example_test.ts the last.
   next 'make run'
-  next start-cluster.sh
   copy_binary
   next '--unit nginx'
   run "${block}"

@@ -159,7 +159,7 @@ case_operations() {
   cut_link
   expect_degraded
   refused 'replica of r0 has been behind' masterd switchover --to "host${standby}:8081"
-  refused 'is not in maintenance' masterd maintenance on "host${leader}"
+  refused 'is refused: ' masterd maintenance on "host${leader}"
   refused 'No failover is possible' run ./masterd rolling-restart
   masterd pause >/dev/null
   refused 'failovers are paused' on "${standby}" "cd /opt/masterd; $(page 'promote-replica --force')"

@@ -36,7 +36,7 @@ step() { # DESCRIPTION COMMANDS
 
 main() {
   local before_ms shorten restore
-  shorten="$(page 'watchdog-reserve: none' docs/watchdog.md)" restore="$(page 'watchdog-reserve:/d' docs/watchdog.md)"
+  shorten="$(page 'watchdog-reserve: none' docs/fencing.md)" restore="$(page 'watchdog-reserve:/d' docs/fencing.md)"
   start_hosts
   start_controllers
   create_resource

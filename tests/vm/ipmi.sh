@@ -32,7 +32,7 @@ test_refusals() {
 test_as_in_manual() {
   local seconds
   lead_in_guest
-  sed -n '/^sync; touch/,/^SECONDS=/p' docs/watchdog.md | on 1 bash >"${work}/seconds" || true
+  sed -n '/^sync; touch/,/^SECONDS=/p' docs/fencing.md | on 1 bash >"${work}/seconds" || true
   expect_reset "crash with a failing hook"
   read -r seconds _ < <(tail -n 1 "${work}/seconds")
   ((seconds >= 14 && seconds <= 29))

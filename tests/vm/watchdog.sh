@@ -9,7 +9,7 @@ boot_with_device() {
   boot 1 -device i6300esb
   if ! on 1 test -e /etc/modprobe.d/watchdog.conf; then
     on 1 "set -e; echo blacklist i6300esb >/etc/modprobe.d/watchdog.conf
-$(sed -n 's/softdog/i6300esb/; /^cat .*watchdog-driver/,/^systemctl/p' docs/watchdog.md); sync"
+$(sed -n 's/softdog/i6300esb/; /^cat .*watchdog-driver/,/^systemctl/p' docs/fencing.md); sync"
   fi
   on 1 test -c /dev/watchdog
 }

@@ -37,7 +37,8 @@ export const KEYS = {
     {
       oldNames: ["recovery.zookeeper.client.session-timeout"],
       default: "60 s",
-      description: "ZooKeeper session timeout. The server can set a shorter one.",
+      description:
+        "ZooKeeper session timeout, which is also the failover time: the standbys wait this long after the loss of the leader's host. The server can set a shorter one.",
     },
   ),
   connectionTimeout: defineKey(

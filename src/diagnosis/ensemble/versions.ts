@@ -31,7 +31,7 @@ export function versionNotes(members: readonly Member[]): Finding[] {
       sentence: `ZooKeeper ${version}${place} can lose state and saved files when servers fail ` +
         "one after another",
       advice: "replace it with `masterd migrate-zookeeper` in the installation that runs it " +
-        "(see docs/zookeeper-servers.md)",
+        "(see docs/reference/zookeeper.md#version)",
     };
   });
 }

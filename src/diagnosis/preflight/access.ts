@@ -88,7 +88,7 @@ async function checkWorkerAccess(
   // The preflight reports invalid files.
   const hosts = await loadSshHosts(confDir).catch(() => undefined);
   if (new Set(hosts?.values().map(({ host }) => hostKey(host))).size < 2) return undefined;
-  return "is not set, so everybody who reaches the leader can register workers; see docs/access-control.md";
+  return "is not set, so everybody who reaches the leader can register workers; see docs/security.md#tokens-and-roles";
 }
 
 /** Missing privileges are no error here, because the masters may have others than this process. */

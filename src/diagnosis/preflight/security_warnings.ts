@@ -48,5 +48,5 @@ export function checkProtection(
 
 function pemAdvice(port: string): string {
   return `set masterd.${port}.tls.cert-file, .key-file and .ca-file, because masterd reads PEM ` +
-    "files instead of keystores (docs/https.md)";
+    "files instead of keystores (docs/security.md#flinks-keystores)";
 }

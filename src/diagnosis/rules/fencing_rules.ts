@@ -157,7 +157,8 @@ export const FENCING_WARNING_RULES: readonly Rule[] = [
         listedInFull(masters.map(({ name, status }) => `${name} (${status.fencing!.doubt})`))
       } cannot prove that ` +
       "its cleanup is complete, so a leader on another host will first fence it, also after a switchover",
-    advice: () => "Fix that cause, and reboot the host at a convenient time, which ends the doubt",
+    advice: () =>
+      "Fix that cause, and reboot the host at a convenient time. After the reboot, takeovers no longer switch this host off",
   }),
   rule({
     name: "fencing-incomplete",

@@ -211,7 +211,7 @@ export const MASTER_RULES: readonly Rule[] = [
       }, because the routes that it has now depend on that address`,
     advice: () =>
       "Add the host's own routes again with `ip route append`. Then replace what has changed them, " +
-      "such as the agent IPsrcaddr, with the unit in docs/virtual-ip.md#source-address",
+      "such as the agent IPsrcaddr, with the unit in docs/clients.md#source-address",
   }),
   rule({
     name: "routes-lost",

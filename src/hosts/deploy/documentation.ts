@@ -1,13 +1,13 @@
 /**
  * Updates the manual, the examples and the licenses after an upgrade. They are not part of a version, and operators edit
- * them, so a file is replaced only if a recorded checksum shows that masterd has put it there.
+ * them, so a file is replaced or removed only if a recorded checksum shows that masterd has put it there.
  * @module
  */
 import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { inParallel } from "../../base/async/in_parallel.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { WRITTEN_SUMS } from "../bundled_files.ts";
+import { isManualPage, WRITTEN_SUMS } from "../bundled_files.ts";
 import { OperationError } from "../errors.ts";
 import type { Operation } from "../installation.ts";
 import { printableLine } from "../ssh.ts";
@@ -84,6 +84,11 @@ async function updateHost(
       unchanged.has(path) || (found.get(path) ?? sha256) === sha256 ? "ours" : "kept",
   );
   const send = ours.filter(({ path, sha256 }) => found.get(path) !== sha256);
+  const pages = new Set(files.map(({ path }) => path).filter(isManualPage));
+  // A release without a manual leaves the present one.
+  const obsolete = pages.size === 0
+    ? []
+    : [...unchanged.keys()].filter((path) => isManualPage(path) && !pages.has(path));
   const before = new Map([...parseSums(await readSumFiles(session, [WRITTEN_SUMS])), ...unchanged]);
   const after = new Map([...before, ...ours.map(({ path, sha256 }) => [path, sha256] as const)]);
   const commands = [
@@ -93,6 +98,7 @@ async function updateHost(
     forPaths("mkdir -p", [...new Set(send.map(({ path }) => dirname(path)))]),
     ...send.map((file) => replaceCommand(`head -c ${file.size} <&3`, file)),
     recordCommand(after),
+    forPaths("rm -f", obsolete),
   ];
   await session.run(
     explained(commands.join(" && "), "Cannot write a file"),

@@ -26,7 +26,7 @@ export function decideClosing(
     if (request.isSecure !== false) return "closed";
     throw new OperationError(
       "Nothing was written, because this cluster is closed, and --no-secure does not open it. " +
-        'Omit the option, or follow "Open the cluster again" in docs/secure-zookeeper.md.',
+        'Omit the option, or follow "Open the cluster again" in docs/security.md.',
     );
   }
   if (request.isSecure !== undefined) {

@@ -20,6 +20,6 @@ export async function tokenFile(confDir: string): Promise<GeneratedFile> {
   if (old !== undefined) return { name: NAME, text: old.text, isKept: true };
   const lines = ["monitoring read", "admin operate", "workers worker"]
     .map((holder) => `${holder} ${newSecret()}\n`);
-  const text = `# Name, roles and token; see docs/access-control.md.\n${lines.join("")}`;
+  const text = `# Name, roles and token; see docs/security.md#tokens-and-roles.\n${lines.join("")}`;
   return { name: NAME, text, isKept: false };
 }

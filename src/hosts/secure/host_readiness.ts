@@ -75,7 +75,7 @@ export async function requireFitServers(settings: DaemonSettings): Promise<void>
     if (kind === "embedded") {
       throw new OperationError(
         "A key needs Apache ZooKeeper, which cannot read the data of the embedded server. " +
-          "docs/secure-zookeeper.md shows how to move the state with an export.",
+          "docs/security.md#close-an-existing-cluster shows how to move the state with an export.",
       );
     }
     // Any other server has run with Java, which only its unit may find.

@@ -72,7 +72,7 @@ export async function planReplacement(
   calls.printSummary();
   throw new OperationError(
     "Nothing was changed, because not all hosts are ready. If you cannot wait for them, see " +
-      "docs/access-control.md#replace-the-tokens.",
+      "docs/security.md#replace-the-tokens.",
     { exitCode: calls.exitCode },
   );
 }

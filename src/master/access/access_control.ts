@@ -106,7 +106,7 @@ export class AccessControl {
       403,
       `The token ${reason}, so others could read it. Send it to ${
         request.url.replace(/^http:/, "https:")
-      }, and verify the master with conf/cluster.crt (docs/https.md). ` +
+      }, and verify the master with conf/cluster.crt (docs/security.md#verify-the-masters). ` +
         `If ${details.from} is a reverse proxy, you can admit it with ${KEYS.proxyAddresses.name}`,
     );
   }

@@ -1,5 +1,5 @@
 /**
- * Who may be promoted, and what the leader records. All functions are pure. docs/internals/drbd.md lists the ways in
+ * Who may be promoted, and what the leader records. All functions are pure. docs/internals/state.md lists the ways in
  * which a replica can fall behind, and why these rules cover them.
  * @module
  */

@@ -48,7 +48,7 @@ const IDENTITY_OFFSET = 8;
 export const DEVICE_FAULTS = {
   missing: [
     "is missing in /dev or /sys/class/watchdog",
-    "load a driver such as iTCO_wdt, ipmi_watchdog or softdog at each boot (docs/watchdog.md#load-a-driver), and let no PrivateDevices= hide it",
+    "load a driver such as iTCO_wdt, ipmi_watchdog or softdog at each boot (docs/fencing.md#load-a-driver), and let no PrivateDevices= hide it",
   ],
   denied: ["is not writable", "give it to the user of the master, or run masterd install-units"],
   busy: [

@@ -88,7 +88,7 @@ Deno.test("maintenance and the quorum", async (test) => {
   await test.step("of two operators at once, one is refused", async () => {
     const results = await Promise.all([A, C].map((host) => one.maintenance(`on ${host}`)));
     const winner = results.findIndex(({ code }) => code === 0);
-    assertRefused(results[1 - winner]!, /is not in maintenance: .* is in maintenance\./);
+    assertRefused(results[1 - winner]!, /Maintenance of .* is refused: .* is in maintenance\./);
     assert.deepEqual(await one.inMaintenance(), [[A, C][winner]]);
     await one.maintenance(`off ${[A, C][winner]}`);
   });

@@ -88,7 +88,10 @@ masterd.jobmanager.ready: "exec: false"`);
     a.home.run("maintenance", "on", `${node.host}:${node.webuiPort}`, ...options);
   const { code, text } = await enter("--timeout", "10");
   assert.equal(code, 1, text);
-  assert.match(text, /waiting for the start on .*is not in maintenance: .* gave up leadership/s);
+  assert.match(
+    text,
+    /waiting for the start on .*Maintenance of .* is refused: .* gave up leadership/s,
+  );
   assert.doesNotMatch(text, /switching over/);
   await heal(a);
   await a.becomes("leader");

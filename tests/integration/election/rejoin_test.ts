@@ -56,7 +56,7 @@ Deno.test("maintenance is refused if the only standby stays out of the queue", a
   await startGap(election);
   assert.deepEqual(await enter(election.observer, "first"), {
     kind: "refused",
-    problem: "no other master takes part in the election",
+    problem: "no other master could take over",
   });
 });
 

@@ -55,9 +55,9 @@ ip(`address add 10.0.0.9/32 dev eth0
   address add fd00::9/128 dev eth0 nodad
   address add 10.9.0.9/24 dev eth1
   address add fd09::9/64 dev eth1 nodad`);
-ip(commandsIn("keepalived.md", /before-start: ip (.*)/g));
-ip(commandsIn("virtual-ip.md", /^ExecStart=ip (.*)/gm));
-ip(commandsIn("virtual-ip.md", /`ip -6 (route replace.*?)`/g));
+ip(commandsIn("migration.md", /before-start: ip (.*)/g));
+ip(commandsIn("clients.md", /^ExecStart=ip (.*)/gm));
+ip(commandsIn("clients.md", /`ip -6 (route replace.*?)`/g));
 // The kernel keeps this route, and only forgets its source.
 ip("route replace fd00::/64 dev eth0 src fd00::9 metric 256");
 ip("route delete 10.3.0.0/16");
@@ -80,9 +80,9 @@ assert.ok(await fromAddress() >= 2);
 
 // A program that stops removes its routes.
 routes.noteProgram(false);
-ip(commandsIn("virtual-ip.md", /^ExecStop=ip (.*)/gm));
+ip(commandsIn("clients.md", /^ExecStop=ip (.*)/gm));
 routes.noteProgram(true);
-ip(commandsIn("virtual-ip.md", /`ip -6 (route flush.*?)`/g), "-6");
+ip(commandsIn("clients.md", /`ip -6 (route flush.*?)`/g), "-6");
 assert.equal((await readRoutes()).filter(({ destination }) => destination === "::/0").length, 1);
 ip(`route replace 10.0.0.0/24 dev eth0 src 10.0.0.9
   route replace default via 10.0.0.254 src 10.0.0.9

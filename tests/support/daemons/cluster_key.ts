@@ -5,8 +5,8 @@ export async function clusterKeyFiles(): Promise<Record<string, string>> {
   return { "zookeeper.pem": key, "cluster.crt": await newCertificate(key) };
 }
 
-/** The block of docs/https.md that contains this word. */
+/** The block of docs/security.md that contains this word. */
 export function httpsExample(word: string): string {
-  const page = Deno.readTextFileSync(new URL("../../../docs/https.md", import.meta.url));
+  const page = Deno.readTextFileSync(new URL("../../../docs/security.md", import.meta.url));
   return [...page.matchAll(/^```\w+\n([^`]*)```/gm)].find(([text]) => text.includes(word))![1]!;
 }

@@ -15,7 +15,7 @@ Deno.test("findingRoutes() serves exactly one entry for each finding, as plain t
   }
   assert.match(
     await (await get("host-check-failing")).text(),
-    /host check \(docs\/host-check.md\)/,
+    /host check \(docs\/who-leads.md#host-check\)/,
   );
   assert.match(await (await get("paused")).text(), /Tolerated: it does not block operations/);
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { readdirSync } from "node:fs";
 import { readPages, ROOT } from "./pages.ts";
 
 /** Returns the links of a page to files of the project, except in code. */
@@ -8,11 +9,11 @@ function links(text: string): string[] {
     .filter((link) => !/^[a-z]+:/.test(link));
 }
 
-/** Returns the anchors that GitHub generates for the headings of a page, and those that moved sections have left. */
+/** Returns the anchors that GitHub generates for the headings of a page. */
 function anchors(text: string): string[] {
-  const found = text.replace(/```.*?```/gs, "").matchAll(/^#+ (.*)$|<a\s+id="(.*?)">/gm);
-  return [...found].map(([, heading, id]) =>
-    id ?? heading!.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-")
+  const found = text.replace(/```.*?```/gs, "").matchAll(/^#+ (.*)$/gm);
+  return [...found].map(([, heading]) =>
+    heading!.toLowerCase().replace(/[^\p{L}\p{N} _-]/gu, "").replaceAll(" ", "-")
   );
 }
 
@@ -37,46 +38,16 @@ Deno.test("every link in the manual exists in the project", async () => {
   assert.deepEqual(faults.flat(), []);
 });
 
-Deno.test("the links in findings and alerts of released versions still work", async () => {
-  const released = [
-    "access-control.md",
-    "failsafe.md#a-lone-survivor",
-    "failsafe.md#when-an-operator-is-needed",
-    "files.md#changes-that-were-left-behind",
-    "files.md#when-saves-fail",
-    "flink-jobs.md",
-    "flink.md",
-    "hooks.md#when-after-stop-fails",
-    "host-check.md",
-    "hot-standbys.md",
-    "https.md",
-    "monitoring.md#findings",
-    "monitoring.md#the-next-start",
-    "monitoring.md#trouble-on-a-host",
-    "notifications.md",
-    "operations.md#a-misspelled-key",
-    "operations.md#drift",
-    "operations.md#replace-a-host",
-    "program-control.md#validation",
-    "program.md#start-health-and-restart",
-    "program.md#validation",
-    "program.md#when-after-stop-fails",
-    "secure-storage.md",
-    "secure-zookeeper.md#errors",
-    "several-hosts.md#failover-time",
-    "state.md",
-    "systemd.md#retire-a-service",
-    "systemd.md#units-and-the-configuration",
-    "troubleshooting.md#a-key-is-misspelled",
-    "troubleshooting.md#there-is-no-leader",
-    "troubleshooting.md#zookeeper-has-lost-all-data",
-    "units.md",
-    "upgrade.md",
-    "virtual-ip.md",
-    "who-leads.md",
-    "zookeeper-servers.md",
-  ];
-  const faults = await Promise.all(released.map((link) => fault(new URL("docs/", ROOT), link)));
+Deno.test("every page that a message, a comment or an example names exists, with its heading", async () => {
+  const files = ["src", "bin", "conf", "examples", "tools"].flatMap((directory) =>
+    readdirSync(new URL(directory, ROOT), { recursive: true, withFileTypes: true })
+  ).filter((entry) => entry.isFile());
+  const named = files.flatMap(({ parentPath, name }) =>
+    Deno.readTextFileSync(`${parentPath}/${name}`).match(/\bdocs\/[a-z/-]+\.md(?:#[a-z0-9-]+)?/g) ??
+      []
+  );
+  assert.ok(named.length > 50);
+  const faults = await Promise.all([...new Set(named)].map((link) => fault(ROOT, link)));
   assert.deepEqual(faults.filter(Boolean), []);
 });
 

@@ -12,7 +12,7 @@ export async function readPages(): Promise<Map<string, string>> {
     ...await namesIn("docs"),
     ...await namesIn("docs/internals"),
     ...await namesIn("docs/reference"),
-    "bench/README.md",
+
     ...(await Promise.all((await namesIn("examples")).map(namesIn))).flat(),
   ].filter((path) => path.endsWith(".md"));
   const texts = await Promise.all(paths.map((path) => Deno.readTextFile(new URL(path, ROOT))));

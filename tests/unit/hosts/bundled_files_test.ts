@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { BUNDLED_FILES } from "../../../src/hosts/bundled_file_list.ts";
 import { writeBundledFiles } from "../../../src/hosts/bundled_files.ts";
 import { bundledFileList, LIST_FILE } from "../../../tools/build/bundled_file_list.ts";
@@ -32,6 +33,18 @@ Deno.test("writeBundledFiles() replaces the files of another version, but never 
   assert.deepEqual(write("1"), { written: [], kept, outdated: ["foreign"] });
   assert.deepEqual(write("2"), { written: ["bin/plain"], kept, outdated: kept });
   assert.deepEqual([await home.read("bin/plain"), await home.read("edited")], ["2", "mine"]);
+});
+
+Deno.test("writeBundledFiles() removes the unchanged pages that this version lacks", async () => {
+  await using home = await TestDirectory.create({ "docs/own.md": "mine" });
+  const old = ["docs/old.md", "docs/reference/old.md", "docs/edited.md", "examples/old.sh"];
+  writeBundledFiles(Object.fromEntries(old.map((path) => [path, "1"])), home.path());
+  await home.write("docs/edited.md", "mine");
+  writeBundledFiles({ "docs/new.md": "2" }, home.path());
+  assert.deepEqual(
+    [...old, "docs/own.md", "docs/new.md"].filter((path) => existsSync(home.path(path))),
+    ["docs/edited.md", "examples/old.sh", "docs/own.md", "docs/new.md"],
+  );
 });
 
 Deno.test("writeBundledFiles() reads and writes the stored format of .sha256sums", async () => {

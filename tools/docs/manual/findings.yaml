@@ -22,7 +22,7 @@ Program and addresses:
       `masterd program start --force` move the service anyway, which risks a second mount and the loss of unsaved files.
   unit-on-standby:
     meaning: >-
-      A [program unit](units.md), or one that depends on it, is active on a host whose master has
+      A [program unit](program.md#program-units), or one that depends on it, is active on a host whose master has
       not started it, for example after `mount`. Two hosts may be using the same data. Only a
       listed unit stops rolling restarts and upgrades.
     remedy: Stop the unit on that host with `systemctl stop`, and check the data.
@@ -111,7 +111,7 @@ Program and addresses:
       `masterd apply`.
   unit-needs-cleanup:
     meaning: >-
-      The failover time counts on [units that a kill ends](units.md#the-reserve-for-the-cleanup),
+      The failover time counts on [units that a kill ends](failover-time.md#the-reserve-for-the-cleanup),
       but one of them needs more. A leader therefore stops them earlier when it loses the network.
     remedy: >-
       Write the lines that the finding names. Then run `masterd apply`.
@@ -140,7 +140,7 @@ Program and addresses:
       A master cannot be sure to find and kill all processes of its command. After a crash, one of
       them could keep running next to the command of the new leader.
     remedy: >-
-      Run the masters with the [daemon units](systemd.md), which give them a cgroup. To run the
+      Run the masters with the [daemon units](installation.md#daemon-units), which give them a cgroup. To run the
       command as another user, set `masterd.jobmanager.user` instead of calling `sudo` or `su`.
   cooling-down:
     meaning: >-
@@ -184,7 +184,7 @@ Program and addresses:
       command's log.
   validation-failing:
     meaning: >-
-      The [validation](program-control.md#validation) of the program's files fails on a host. A running
+      The [validation](program.md#validation) of the program's files fails on a host. A running
       program is not affected, but it may not start after a restart or a failover.
     remedy: >-
       Correct the files on that host. `masterd doctor` shows the output of the validation. The
@@ -197,10 +197,10 @@ Program and addresses:
     remedy: >-
       Add the host's own routes again with `ip route append`. Then replace what has changed them,
       such as the agent `IPsrcaddr`, with the unit for a
-      [source address](virtual-ip.md#source-address).
+      [source address](clients.md#source-address).
   routes-lost:
     meaning: >-
-      The leader had routes with a virtual IP address as their [source](virtual-ip.md#source-address),
+      The leader had routes with a virtual IP address as their [source](clients.md#source-address),
       and they have gone while the program ran. The kernel deletes them when a network manager
       removes that address for a moment.
     remedy: >-
@@ -334,7 +334,7 @@ Election:
   election-changed:
     meaning: >-
       A master does not lead, because its cluster ID, its root or ZooKeeper is not the one that it
-      [remembers](cluster-memory.md#a-changed-election), and a master of the former election may
+      [remembers](troubleshooting.md#a-changed-election), and a master of the former election may
       still lead. The finding is a warning if there is a leader.
     remedy: >-
       If the change is a mistake, undo it, and restart that master. Otherwise start all masters with
@@ -559,7 +559,7 @@ Pause, maintenance and removal:
       instead, list it in `conf/masters` and run `masterd maintenance off HOST`.
   retired:
     meaning: >-
-      The service is [retired](systemd.md#retire-a-service): an operator has stopped it and removed
+      The service is [retired](installation.md#retire-a-service): an operator has stopped it and removed
       its daemon units.
     remedy: >-
       If that is intended, remove the service from your monitoring. To use it again, run `masterd
@@ -569,7 +569,7 @@ Failsafe mode:
   failsafe-active:
     meaning: >-
       ZooKeeper does not acknowledge the leader's heartbeats, and the leader continues in [failsafe
-      mode](failsafe.md). Clients are served, but the state cannot be written.
+      mode](who-leads.md#failsafe-mode). Clients are served, but the state cannot be written.
     remedy: >-
       Repair ZooKeeper, or the leader's connection to it. Until then, stop no master, because the
       leader needs an answer from each of them.
@@ -580,11 +580,11 @@ Failsafe mode:
       command.
     remedy: >-
       Make sure that the other hosts will reach this master, and then start them. The [forced
-      takeover](failsafe.md#a-lone-survivor) ends by itself when ZooKeeper is back. Until then, do
+      takeover](troubleshooting.md#a-lone-survivor) ends by itself when ZooKeeper is back. Until then, do
       not restart this master.
   failsafe-off:
     meaning: >-
-      [Failsafe mode](failsafe.md) is configured, but the leader cannot use it at the moment. If
+      [Failsafe mode](who-leads.md#failsafe-mode) is configured, but the leader cannot use it at the moment. If
       ZooKeeper fails now, the service stops.
     remedy: >-
       Start or reconnect missing masters. Check that the masters reach each other's web port, and
@@ -597,7 +597,7 @@ Failsafe mode:
     remedy: >-
       Start or reconnect one of those masters on its original host. If that is impossible, make sure
       that the former leader is powered off, and then run `masterd reset-failsafe --force`. If it is
-      only cut off, this [runs the command twice](failsafe.md#when-an-operator-is-needed), with a
+      only cut off, this [runs the command twice](troubleshooting.md#a-former-leader-may-still-run), with a
       second mount. Its unsaved files are left behind.
 
 ZooKeeper:
@@ -667,7 +667,7 @@ ZooKeeper:
   zookeeper-waits:
     meaning: >-
       ZooKeeper has no quorum, because servers without data [do not
-      vote](zookeeper-servers.md#servers-without-data). They have lost their disks, or are new.
+      vote](reference/zookeeper.md#servers-without-data). They have lost their disks, or are new.
     remedy: >-
       Start the servers that have the data, or mount their disks. If too few have it, run `masterd
       form-quorum`, as [Troubleshooting](troubleshooting.md#zookeeper-waits) describes.
@@ -677,7 +677,7 @@ ZooKeeper:
       TLS, a login fails or is missing, or the servers are too old.
     remedy: >-
       `masterd doctor` names the case and the settings to correct. [Secured
-      ZooKeeper](secure-zookeeper.md#errors) explains the errors.
+      ZooKeeper](reference/zookeeper.md#errors) explains the errors.
   zookeeper-refuses:
     meaning: >-
       ZooKeeper rejects the credentials of this configuration.
@@ -704,7 +704,7 @@ State and saved files:
   files-incomplete:
     meaning: >-
       One of the [saved files](files.md) has a property that
-      [masterd does not save](reference/saved-files.md#what-is-saved), such as a set-user-ID bit or a
+      [masterd does not save](reference/storage.md#what-is-saved), such as a set-user-ID bit or a
       hard link. The program may behave differently on the next leader. The finding names one file,
       and the leader's log up to 100. It blocks no move.
     remedy: >-
@@ -785,7 +785,7 @@ State and saved files:
   state-lost:
     meaning: >-
       ZooKeeper lacks the entries or saved files that the masters
-      [remember](cluster-memory.md#a-lost-state), so they do not start the program. A leader that
+      [remember](troubleshooting.md#a-lost-state), so they do not start the program. A leader that
       was running continues. The finding names the host with the newest files.
     remedy: >-
       If you have changed the cluster ID, the root or the servers by mistake, change them back.
@@ -794,7 +794,7 @@ State and saved files:
       [Troubleshooting](troubleshooting.md#zookeeper-has-lost-all-data).
   state-degraded:
     meaning: >-
-      The leader has a problem with its [state](state.md). The finding is critical while the storage
+      The leader has a problem with its [state](files.md#state). The finding is critical while the storage
       or the saving of files fails; a failover would then go back to the last save. It is a warning
       if only some entries are broken.
     remedy: >-
@@ -856,7 +856,7 @@ Hosts:
       default `state`), and start the master again.
   host-check-failing:
     meaning: >-
-      The leader fails its [host check](host-check.md), so clients may not be served. The finding
+      The leader fails its [host check](who-leads.md#host-check), so clients may not be served. The finding
       says why leadership has not moved, for example because no standby is able to take over.
     remedy: >-
       Repair what `masterd.jobmanager.check` tests on that host. The master notices that by itself.
@@ -871,7 +871,7 @@ Hosts:
       HOST`.
   host-trouble:
     meaning: >-
-      A [directory or the log of a master](monitoring.md#trouble-on-a-host) is full, almost full,
+      A [directory or the log of a master](reference/reports.md#trouble-on-a-host) is full, almost full,
       read-only or hangs. A running command continues, but log lines may be dropped. If it is the
       leader's run directory, the command cannot be restarted on that host.
     remedy: >-
@@ -920,7 +920,7 @@ Hosts:
 Configuration:
   certificate-expiring:
     meaning: >-
-      A [certificate that masterd checks](monitoring.md#the-next-start) has less than 14 days left,
+      A [certificate that masterd checks](reference/reports.md#the-next-start) has less than 14 days left,
       and less than a tenth of its lifetime. When it expires, new connections fail.
     remedy: >-
       Renew the certificate and replace its file. Masters use the new file without a restart.
@@ -930,7 +930,7 @@ Configuration:
       `doctor` checks this. Unless the server allows the command `conf`, it infers the ticks from the
       limits for sessions that `zoo.cfg` does not set.
     remedy: >-
-      Raise `masterd.zookeeper.tick-time`, or [shorten the ticks](several-hosts.md#failover-time).
+      Raise `masterd.zookeeper.tick-time`, or [shorten the ticks](failover-time.md#ticks).
   configuration-differs:
     meaning: >-
       The masters have [different settings or files](operations.md#drift), so a failover would
@@ -942,7 +942,7 @@ Configuration:
   files-not-compared:
     meaning: >-
       A path of `masterd.drift.paths` is missing, secret or not readable for a master, has [too many
-      files](reference/reload.md#further-paths), or lies on a file system that hangs. A difference
+      files](reference/configuration.md#what-masters-compare), or lies on a file system that hangs. A difference
       in it would not be noticed.
     remedy: >-
       Correct the list or the permissions, or add what does not matter to `masterd.drift.ignore`.
@@ -969,7 +969,7 @@ Configuration:
       Protect the cluster by other means, and then remove the settings that the finding names.
   notify-failing:
     meaning: >-
-      The command in `masterd.notify` has failed on a host, so [notifications](notifications.md) may
+      The command in `masterd.notify` has failed on a host, so [notifications](monitoring.md#notifications) may
       be lost.
     remedy: >-
       Fix the command, and try it on that host with `masterd notify --test`. Then run `masterd
@@ -977,7 +977,7 @@ Configuration:
       finding ends when that supervisor delivers an event or is restarted, or after a day.
   restart-would-fail:
     meaning: >-
-      A file that a master needs for [its next start or connection](monitoring.md#the-next-start) is
+      A file that a master needs for [its next start or connection](reference/reports.md#the-next-start) is
       unreadable or invalid, or a certificate has expired. The master still runs on what it has read
       earlier.
     remedy: >-
@@ -987,7 +987,7 @@ Configuration:
       its start.
   zookeeper-would-not-start:
     meaning: >-
-      A ZooKeeper server lacks something for [its next start](monitoring.md#the-next-start), such as
+      A ZooKeeper server lacks something for [its next start](reference/reports.md#the-next-start), such as
       Java, a jar, a key store, access to its data or an enabled unit. Or a boot would delete its data. A running server is not affected yet.
     remedy: >-
       Repair that before the server or its host restarts. If you correct `JAVA_HOME` or
@@ -996,7 +996,7 @@ Configuration:
   unit-mismatch:
     meaning: >-
       The daemon unit of a master [does not fit the
-      configuration](systemd.md#units-and-the-configuration). For example, it lacks a capability
+      configuration](reference/hosts.md#units-and-the-configuration). For example, it lacks a capability
       that a new setting needs.
     remedy: >-
       Run `masterd install-units --local --restart` on each such host, one host at a time. User
@@ -1081,7 +1081,7 @@ Daemons of Flink:
     remedy: >-
       If Flink encrypts its connection to ZooKeeper, let masterd's relay do that instead. With
       Kerberos, give all ZooKeeper servers the same principal. See [Secured
-      ZooKeeper](secure-zookeeper.md).
+      ZooKeeper](security.md#the-key).
   status-port-closed:
     meaning: >-
       The supervisor of a JobManager cannot open `masterd.flink.status-port`. Flink runs, but that
@@ -1129,7 +1129,7 @@ Daemons of Flink:
 Jobs of Flink:
   application-ended:
     meaning: >-
-      The job of an [application](flink-jobs.md) has finished, was cancelled, or has failed for
+      The job of an [application](flink.md#application-mode) has finished, was cancelled, or has failed for
       good, and its cluster has ended with it. The finding is only a warning if the job has finished
       successfully. masterd also ends a job that has restored the wrong state, or whose record
       ZooKeeper has lost.

@@ -52,15 +52,6 @@ export function keyReference(keys: readonly Key<unknown>[]): string {
   }).join("\n\n");
 }
 
-/** Lists the names of keys in Markdown, with the common prefix of a command's keys only once. */
-export function keyList(names: Iterable<string>): string {
-  const groups = Map.groupBy(names, (name) => /^masterd\.\w+manager\./.exec(name)?.[0] ?? "");
-  return [...groups].map(([prefix, group]) => {
-    const list = codes(group.map((name) => name.slice(prefix.length)).sort(), "and");
-    return prefix === "" ? `- ${list}` : `- With the prefix ${code(prefix)}: ${list}`;
-  }).join("\n");
-}
-
 function sectionOf(name: string): number {
   const lengths = SECTIONS.map(([, prefixes]) =>
     Math.max(0, ...prefixes.filter((prefix) => name.startsWith(prefix)).map(({ length }) => length))
@@ -72,6 +63,7 @@ function sectionOf(name: string): number {
 
 function describeKey(key: Key<unknown>): string {
   const { description, otherNames = [], oldNames = [], environment, fallbacks = [] } = key;
+  const need = describeEntry(entryOfKey(key.name)!);
   return [
     `- \`${key.name}\`: ${description}`,
     ...(key.default === undefined ? [] : [`Default: ${code(key.default)}.`]),
@@ -81,7 +73,8 @@ function describeKey(key: Key<unknown>): string {
     ...(otherNames.length === 0 ? [] : [`Other name: ${codes(otherNames, "or")}.`]),
     ...(oldNames.length === 0 ? [] : [`Deprecated: ${codes(oldNames, "and")}.`]),
     ...(key.isSensitive ? ["The value is never displayed."] : []),
-    `A change needs ${describeEntry(entryOfKey(key.name)!)}.`,
+    // The page says once that this is the default.
+    ...(need === NEED_TEXTS.restart ? [] : [`A change needs ${need}.`]),
   ].join(" ");
 }
 

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, NO_VALIDATE, text } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE, NO_VALIDATE, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const ADD_HOST: Declaration = {
@@ -15,6 +15,7 @@ export const ADD_HOST: Declaration = {
     "   1  refused; nothing was changed",
     "  69  ZooKeeper cannot be reached",
     "  75  not completed; fix the reported problem, and repeat the command",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: { usage: "[USER@]HOST[:PORT]", min: 1, max: 1 },

@@ -1,5 +1,8 @@
 import { byPlace, formatPlace, formatProblem, type Problem } from "../../../base/config_error.ts";
 import { type LoadedConfiguration, readConfiguration } from "../../../config/read_configuration.ts";
+import type { Configuration } from "../../../config/configuration.ts";
+import { allowsShortReserve, stopNeedsOf } from "../../../config/stop_needs.ts";
+import { toleratedMs } from "../../../diagnosis/preflight/failover_timing.ts";
 import { type LeaseSummary, summarizeLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { type Findings, joinFindings } from "../../../diagnosis/preflight/installation.ts";
 import { settingWarnings } from "../../../diagnosis/preflight/security_warnings.ts";
@@ -76,7 +79,10 @@ export async function checkConfig(context: CommandContext): Promise<number> {
       context.print(`${key}: ${value}  # ${origin}${hasEffect ? "" : ", no effect here"}`);
     }
     for (const server of zookeeper) context.print(serverLine(server));
-    if (lease !== undefined) context.print(`# ${leaseText(lease)}`);
+    if (lease !== undefined) {
+      context.print(`# ${failoverText(lease, loaded.configuration)}`);
+      context.print(`# ${leaseText(lease)}`);
+    }
     if (lease?.virtualIpRemoval) context.print(`# virtual IP: ${REMOVALS[lease.virtualIpRemoval]}`);
   }
   printWarnings(warnings, context);
@@ -98,6 +104,17 @@ async function checkOnline(
   } catch (error) {
     return { failure: describeError(error) };
   }
+}
+
+function failoverText({ sessionTimeoutMs }: LeaseSummary, configuration: Configuration): string {
+  const terms = { sessionTimeoutMs, tickTimeMs: configuration.zookeeper.tickTimeMs };
+  const seconds = (ms: number): string => `${Math.floor(Math.max(0, ms) / 100) / 10} s`;
+  // Only the masters see whether their units need the reserve after all.
+  const condition = allowsShortReserve(configuration) ? ", if the units need no cleanup" : "";
+  const stallMs = toleratedMs(terms, stopNeedsOf(configuration));
+  return `failover time: ${seconds(sessionTimeoutMs)}; tolerated stall: ${
+    seconds(stallMs)
+  }${condition}`;
 }
 
 function leaseText(

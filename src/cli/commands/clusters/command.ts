@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, REPORTING, text } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const CLUSTERS: Declaration = {
@@ -30,6 +30,7 @@ export const CLUSTERS: Declaration = {
     "   2  with --check: a cluster is critical or dead, or the configured one does not exist",
     "  69  ZooKeeper cannot be reached",
     "  75  timeout",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

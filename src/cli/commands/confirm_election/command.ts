@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const CONFIRM_ELECTION: Declaration = {
@@ -15,6 +15,7 @@ export const CONFIRM_ELECTION: Declaration = {
     "   0  the change is confirmed, or no master is known to remember another election",
     "   1  a master takes part in another election, or --force is missing; nothing was changed",
     "  69  ZooKeeper cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

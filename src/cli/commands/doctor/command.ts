@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { REPORTING } from "../../common_options.ts";
+import { NO_KEY_EXIT_CODE, REPORTING } from "../../common_options.ts";
 import { HOST_ACCESS, STATE_ACCESS } from "../../permissions.ts";
 
 export const DOCTOR: Declaration = {
@@ -18,6 +18,7 @@ export const DOCTOR: Declaration = {
     "   0  no problems; the given master leads or can become leader",
     "   1  there are problems",
     "  69  neither ZooKeeper nor any master can be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: REPORTING,

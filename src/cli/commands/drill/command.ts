@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const DRILL: Declaration = {
@@ -23,6 +23,7 @@ export const DRILL: Declaration = {
     "   1  rejected; nothing was changed",
     "  69  ZooKeeper cannot be reached",
     "  75  a round failed",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { REPORTING } from "../../common_options.ts";
+import { NO_KEY_EXIT_CODE, REPORTING } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const EVENTS: Declaration = {
@@ -19,6 +19,7 @@ export const EVENTS: Declaration = {
     "   0  success; with --follow: standard output was closed",
     "   1  there is no leader",
     "  69  the master cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

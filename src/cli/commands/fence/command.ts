@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, REPORTING, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const FENCE: Declaration = {
@@ -17,6 +17,7 @@ export const FENCE: Declaration = {
     "   1  refused, --force is missing, or the test has failed",
     "  69  ZooKeeper cannot be reached; nothing was changed",
     "  75  the host has not returned, or the outcome is unknown",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: { usage: "test|confirm HOST", min: 2, max: 2, values: [["test", "confirm"], "master"] },

@@ -83,7 +83,10 @@ async function confirmOff(zk: ZooKeeper, request: Request): Promise<Result> {
   if (claims.length === 0) {
     const problem = await nameProblem(await readMaintenanceState(zk, request), request);
     if (problem !== undefined) return refused(problem + rest);
-    return { outcome: "done", message: `${name} has no claim to confirm${rest}` };
+    return {
+      outcome: "done",
+      message: `Nothing to confirm: no cleanup of ${name} is outstanding${rest}`,
+    };
   }
   for (const { claim } of claims) {
     if (!await isAnswering(claim, request)) continue;

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE } from "../../common_options.ts";
 
 export const FORM_QUORUM: Declaration = {
   name: "form-quorum",
@@ -13,6 +13,7 @@ export const FORM_QUORUM: Declaration = {
     "   0  there is a quorum",
     "   1  refused, because a server or a host may have other data",
     "  75  there is still no quorum after MASTERD_START_TIMEOUT (30 s) and another 30 s",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, text } from "../../common_options.ts";
+import { COMMON, NO_KEY_EXIT_CODE, text } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const FORWARD: Declaration = {
@@ -15,6 +15,7 @@ export const FORWARD: Declaration = {
     "   0  stopped by SIGTERM or SIGINT",
     "   1  cannot start, for example because the port is in use",
     "  64  invalid command line",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

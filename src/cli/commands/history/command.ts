@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { REPORTING } from "../../common_options.ts";
+import { NO_KEY_EXIT_CODE, REPORTING } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const HISTORY: Declaration = {
@@ -36,6 +36,7 @@ export const HISTORY: Declaration = {
     "Exit codes:",
     "   0  success",
     "  69  ZooKeeper cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: REPORTING,

@@ -107,7 +107,7 @@ export async function requireAdmission(
   const fact = tls ? "do not use this key" : "require a key";
   throw new OperationError(
     `Nothing was written, because the servers ${quorum} ${fact}: ${KEY_FROM}. ` +
-      "For servers with certificates of their own, see docs/secure-zookeeper.md.",
+      "For servers with certificates of their own, see docs/reference/zookeeper.md#tls-and-logins.",
   );
 }
 

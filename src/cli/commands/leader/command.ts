@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const LEADER: Declaration = {
@@ -19,6 +19,7 @@ export const LEADER: Declaration = {
     "Exit codes:",
     "   0  success; with --watch also if standard output is closed",
     "   1  no leader or service address was found in time, or the command of --exec cannot be started",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

@@ -146,7 +146,7 @@ async function findObstacle(
   const isLeading = leader !== undefined && isOnHost(leader.participant, service);
   if (!isLeading && findMaintenance(entries, name)) return undefined;
   const others = otherMasters(state, name);
-  if (others.length === 0) return "no other master takes part in the election";
+  if (others.length === 0) return "no other master could take over";
   if (leader === undefined) return "it has no leader";
   if (!isLeading) return undefined;
   if (await statIfAllowed(zk, layout.pause, { signal })) return "failovers are paused";

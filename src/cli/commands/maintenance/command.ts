@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const MAINTENANCE: Declaration = {
@@ -23,6 +23,7 @@ export const MAINTENANCE: Declaration = {
     "   1  refused, for example for the last master that can lead, or for the quorum; no maintenance was started",
     "  69  ZooKeeper cannot be reached",
     "  75  not completed, or the host is not back in time; see `masterd status`",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: { usage: "on|off HOST", min: 2, max: 2, values: [["on", "off"], "master"] },

@@ -168,7 +168,7 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
   const { name } = request;
   const subject = findMaintenance(state.entries, name)
     ? `${name} stays in maintenance, but must keep running`
-    : `${name} is not in maintenance`;
+    : `Maintenance of ${name} is refused`;
   const refused = (refusal: string): Result => (
     { outcome: "refused", message: `${subject}: ${refusal}`, losesQuorum: true }
   );
@@ -178,7 +178,7 @@ async function turnOn(zk: ZooKeeper, state: MaintenanceState, request: Request):
   if (outcome.kind === "refused") {
     const force =
       `. With --force, it stops leading even if no other master takes over, which also risks ${FORCE_RISKS}`;
-    const message = `${name} is not in maintenance: ${outcome.problem}` +
+    const message = `Maintenance of ${name} is refused: ${outcome.problem}` +
       (outcome.ignoresForce ? "" : force);
     return { outcome: "refused", message };
   }

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, REPORTING, text } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE, REPORTING, text } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const PAUSE: Declaration = {
@@ -16,6 +16,7 @@ export const PAUSE: Declaration = {
     "   0  failovers are now paused, or already were",
     "  69  ZooKeeper cannot be reached",
     "  75  timeout: there is no leader, or a switchover is in progress; nothing was changed",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {
@@ -40,6 +41,7 @@ export const RESUME: Declaration = {
     "Exit codes:",
     "   0  the pause has ended, or there was none",
     "  69  ZooKeeper cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: REPORTING,
@@ -62,6 +64,7 @@ export const RESET_FAILSAFE: Declaration = {
     "   0  the members were reset, or there were none",
     "   1  a leader may rely on the members, and --force is missing; nothing was changed",
     "  69  ZooKeeper cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

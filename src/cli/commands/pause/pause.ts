@@ -139,8 +139,8 @@ export async function resetFailsafe(context: CommandContext): Promise<number> {
       context.printError(
         `masterd: ${
           printable(outcome.leader)
-        } may still lead, and then removes dead members itself; ` +
-          "if you are sure that it is stopped, add --force, which risks the loss of its unsaved files, " +
+        } may still be running, and a running leader needs no reset. ` +
+          "If you are sure that it is stopped, add --force, which risks the loss of its unsaved files, " +
           "and a second copy and mount if it still runs",
       );
       return EXIT_FAILED;

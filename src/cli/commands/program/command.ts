@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const PROGRAM: Declaration = {
@@ -7,7 +7,8 @@ export const PROGRAM: Declaration = {
   task: "operate",
   summary: "Reloads, restarts, stops or starts the leader's program, without a failover",
   notes: [
-    "  reload   sends masterd.jobmanager.reload-signal to it and to hot standbys, and runs the health check",
+    "  reload   runs ExecReload= of its units, or sends masterd.jobmanager.reload-signal to the command and to",
+    "           hot standbys; then runs the health check",
     "  restart  stops it, and starts it on the same host",
     "  stop     keeps it stopped on all hosts, also after failovers and reboots",
     "  start    ends a stop and all cool-downs, and waits until it is ready",
@@ -17,6 +18,7 @@ export const PROGRAM: Declaration = {
     "   1  refused, or the program has failed",
     "  69  ZooKeeper cannot be reached; nothing was changed",
     "  75  not completed, or the outcome is unknown; see `masterd status`",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { REPORTING, text } from "../../common_options.ts";
+import { NO_KEY_EXIT_CODE, REPORTING, text } from "../../common_options.ts";
 
 export const QUORUM_STATUS: Declaration = {
   name: "quorum-status",
@@ -16,6 +16,7 @@ export const QUORUM_STATUS: Declaration = {
     "   0  there is a quorum with one leader",
     "   1  there is no quorum, or its state is unknown",
     "  75  there is still no quorum after the time of --wait",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, NO_VALIDATE } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const REMOVE_HOST: Declaration = {
@@ -16,6 +16,7 @@ export const REMOVE_HOST: Declaration = {
     "   1  refused, for example for the last master",
     "  69  ZooKeeper cannot be reached",
     "  75  not completed; fix the reported problem, and repeat the command",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: { usage: "[USER@]HOST", min: 1, max: 1 },

@@ -259,14 +259,14 @@ function printNextSteps({ context, configuration, hasOwnServers }: Change): void
       "- Other machines that run masterd leader, forward or run need the new configuration with the key.",
     );
     context.print(
-      "- Programs and monitoring that connect to ZooKeeper themselves need it, too: see docs/secure-zookeeper.md.",
+      "- Programs and monitoring that connect to ZooKeeper themselves need it, too: see docs/security.md#other-clients.",
     );
   }
   if (configuration.http.restTls === undefined) {
     context.print(
       `Clients on other machines must send tokens over HTTPS, and verify the masters with ${
         join(confDir, CERTIFICATE_FILE)
-      }: see docs/https.md.`,
+      }: see docs/security.md#verify-the-masters.`,
     );
   }
   const exposed = !context.options.flag("replace-tokens") && exposedTokensAdvice(configuration);

@@ -233,7 +233,7 @@ export const STATE: Declaration = {
     "  69  ZooKeeper, the storage or the leader cannot be reached",
     "  74  the storage is full, read-only or failed",
     "  75  no leader, timeout, or unknown whether the change was made: check and try again",
-    "  77  the token is missing or invalid",
+    "  77  the token is missing or invalid, or the key of ZooKeeper cannot be read",
     "  78  invalid configuration",
   ],
   commands: SUBCOMMANDS,

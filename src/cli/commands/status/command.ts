@@ -14,7 +14,7 @@ export const STATUS: Declaration = {
     "SESSION is the state of a master's ZooKeeper session. Below the masters are the last three",
     "leaderships: the time without service before each, and why the previous one ended. Empty columns are omitted.",
     "",
-    "ROLE is leader, standby, starting, stopping, unreachable, or foreign (another program answers).",
+    "ROLE is leader, elected (a leader whose program is not ready yet), standby, starting, stopping, unreachable, or foreign (another program answers).",
     "With --roles it is leader, standby, unreachable, or other.",
     "",
     "Exit codes:",

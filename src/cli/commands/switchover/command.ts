@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { flag, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
+import { flag, NO_KEY_EXIT_CODE, NO_VALIDATE, REPORTING, text } from "../../common_options.ts";
 import { ELECTION_ACCESS } from "../../permissions.ts";
 
 export const SWITCHOVER: Declaration = {
@@ -15,6 +15,7 @@ export const SWITCHOVER: Declaration = {
     "   1  rejected; nothing was changed",
     "  69  ZooKeeper cannot be reached",
     "  75  not completed; the output names the current leader",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   operands: { usage: "[HOST[:PORT]]", min: 0, max: 1, values: ["master"] },
@@ -25,7 +26,7 @@ export const SWITCHOVER: Declaration = {
       "master",
     ),
     "force": flag(
-      "Accepts the loss of unsaved files, an outage if after-stop fails, and a target that seems unable to lead",
+      "Moves even if unsaved files are lost, if the target seems unable to lead, or if the cleanup fails; the service then stays down until that cleanup succeeds",
     ),
     "timeout": text(
       "SECONDS",

@@ -13,7 +13,7 @@ import {
 } from "./local_request.ts";
 
 const RISK = "Two copies run if another master is only cut off, or if one returns and gets no " +
-  "answer from this one within a second. With a shared disk, that is a second mount";
+  "answer from this one within a second. With a shared disk, both hosts would mount the disk, which can destroy it";
 
 /** Lets the master of this host lead without ZooKeeper, and waits until it serves. */
 export function takeover(context: CommandContext): Promise<number> {

@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON, flag, NO_VALIDATE } from "../../common_options.ts";
+import { COMMON, flag, NO_KEY_EXIT_CODE, NO_VALIDATE } from "../../common_options.ts";
 import { HOST_ACCESS } from "../../permissions.ts";
 
 export const UPGRADE: Declaration = {
@@ -16,6 +16,7 @@ export const UPGRADE: Declaration = {
     "Exit codes:",
     "   0  all hosts are upgraded",
     "   1  the file is invalid, the cluster is not healthy, or a host failed",
+    NO_KEY_EXIT_CODE,
     "  78  the new version rejects the configuration, or ignores a key that is in use",
     " 124  a host did not respond within MASTERD_SSH_TIMEOUT",
     " 255  SSH failed",

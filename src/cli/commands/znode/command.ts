@@ -1,5 +1,5 @@
 import type { Declaration } from "../../command.ts";
-import { COMMON } from "../../common_options.ts";
+import { COMMON, NO_KEY_EXIT_CODE } from "../../common_options.ts";
 import { ZOOKEEPER_ACCESS } from "../../permissions.ts";
 
 export const ZNODE: Declaration = {
@@ -17,6 +17,7 @@ export const ZNODE: Declaration = {
     "   0  done",
     "   1  the change was refused, or the connection was lost",
     "  69  ZooKeeper cannot be reached",
+    NO_KEY_EXIT_CODE,
     "  78  invalid configuration",
   ],
   options: COMMON,

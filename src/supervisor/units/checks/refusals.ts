@@ -40,7 +40,7 @@ const MOUNT_CALL =
   /(?:argv\[\]=|\s-c |[&|;] )(?:\S*\/)?mount (?![|;>]|[^;&|]*(?:bind|-[BR]\b|remount|--make-|tmpfs|-t (?:proc|sysfs)))/;
 const HOOK_KEY = "(masterd.jobmanager.after-stop)";
 const WATCHDOG_CHOICE = "mounts a block device, which a second mount destroys; " +
-  "add --watchdog (masterd.jobmanager.watchdog; without a device, load softdog at each boot: docs/watchdog.md#load-a-driver), " +
+  "add --watchdog (masterd.jobmanager.watchdog; without a device, load softdog at each boot: docs/fencing.md#load-a-driver), " +
   "or --fence AGENT (masterd.jobmanager.fence-agent) except with DRBD, " +
   "or accept that risk with --no-watchdog (masterd.jobmanager.allow-unfenced-disks: true)";
 

@@ -39,7 +39,7 @@ case_frozen_nginx() {
 
 case_repair() {
   local steps
-  steps="$(perl -0ne 'print $1 if /^```sh\n([^`]*aria_chk[^`]*)```/m' docs/units.md)"
+  steps="$(perl -0ne 'print $1 if /^```sh\n([^`]*aria_chk[^`]*)```/m' docs/program.md)"
   databases
   sql 'create database shop; use shop; create table orders (id int primary key) engine=Aria;
     insert into orders select seq from seq_1_to_1000; flush tables'

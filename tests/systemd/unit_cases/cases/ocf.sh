@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154,SC2034
-# Follows docs/ocf.md with the unchanged agents of Debian's package, and the source address of docs/virtual-ip.md.
+# Follows docs/ocf.md with the unchanged agents of Debian's package, and the source address of docs/clients.md.
 
 readonly OCF_RESOURCES=(jobs route worker web address) OCF_DOUBLES="${hosts_dir}/doubles"
 
@@ -227,7 +227,7 @@ routes_of() { ip -n "host$1" route | sort; }
 case_source_address() {
   local own
   uninstall
-  code_block docs/virtual-ip.md 2 >"${hosts_dir}/unit"
+  code_block docs/clients.md 3 >"${hosts_dir}/unit"
   on 1 'cat >/etc/systemd/system/source-address.service' <"${hosts_dir}/unit"
   on 2 'cat >/etc/systemd/system/source-address.service' <"${hosts_dir}/unit"
   on_both 'systemctl daemon-reload; ip route add default via 10.77.0.254'

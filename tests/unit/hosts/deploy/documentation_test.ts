@@ -58,6 +58,25 @@ Deno.test("updateDocumentation() recognizes a file that the release before did n
   assert.deepEqual(await contents(home), PATHS.map(() => "3"));
 });
 
+Deno.test("updateDocumentation() removes the unchanged pages that the release lacks, on all hosts", async () => {
+  const old = ["docs/old.md", "docs/reference/old.md", "docs/edited.md", "examples/old/README.md"];
+  const mine = { "docs/edited.md": "mine", "docs/own.md": "mine" };
+  await using local = await TestDirectory.create({ ...release("1", [...PATHS, ...old]), ...mine });
+  // A deployment has sent these pages, without their checksums.
+  await using deployed = await TestDirectory.create({ "docs/old.md": "1", ...mine });
+  assert.equal(await upgrade([local, deployed], release("2")), "");
+  const left = (home: TestDirectory): string[] =>
+    [...old, "docs/own.md"].filter((path) => existsSync(home.path(path)));
+  assert.deepEqual(left(local), ["docs/edited.md", "examples/old/README.md", "docs/own.md"]);
+  assert.deepEqual(left(deployed), ["docs/edited.md", "docs/own.md"]);
+});
+
+Deno.test("updateDocumentation() keeps the manual if the release has none", async () => {
+  await using home = await TestDirectory.create(release("1"));
+  await upgrade([home], release("2", ["README.md"]));
+  assert.equal(await home.read("docs/a.md"), "1");
+});
+
 Deno.test("updateDocumentation() keeps a file that it cannot read", async () => {
   await using home = await TestDirectory.create();
   await Deno.symlink("unmounted", home.path("README.md"));

@@ -7,7 +7,7 @@ import { type Closing, decideClosing } from "../../../../src/hosts/init/closing.
 import { confFiles } from "../../../../src/hosts/init/conf_texts.ts";
 import { readExisting } from "../../../../src/hosts/init/existing.ts";
 import type { GeneratedFile } from "../../../../src/hosts/init/generated_files.ts";
-import { type Circumstances, planCluster } from "../../../../src/hosts/init/plan.ts";
+import { type Circumstances, type Plan, planCluster } from "../../../../src/hosts/init/plan.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 
 export type Texts = Readonly<Record<string, string>>;
@@ -25,6 +25,12 @@ async function readCall(line: string, before: Texts, exampleDir?: string) {
 export async function closingOf(line: string, before: Texts): Promise<Closing> {
   const { request, old, hasKeySetting } = await readCall(line, before);
   return decideClosing(request, old, { hasKeySetting });
+}
+
+/** The plan for a new cluster, which is open unless `line` has --secure. */
+export async function planOf(line: string, known: Circumstances = {}): Promise<Plan> {
+  const { request, old } = await readCall(line, {});
+  return planCluster(request, old, { ...known, isSecure: request.isSecure });
 }
 
 /** A new cluster is open here unless `line` has --secure, so that the plan does not depend on that decision. */

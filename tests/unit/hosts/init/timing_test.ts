@@ -158,7 +158,7 @@ Deno.test("init accepts every failover time from 1.5 s on, unless the settings n
   }
   await assert.rejects(
     plan({ failoverMs: 2000, settings: [AFTER_STOP] }),
-    /too short for an after-stop-timeout of 2000 ms; write at least 6s/,
+    /too short for a cleanup that alone may take 2000 ms \(after-stop-timeout\); write at least 6s/,
   );
   await assert.rejects(
     plan({ failoverMs: 5000, settings: [[KEYS.sessionTimeout.name, "9 s"]] }),
