@@ -41,7 +41,10 @@ Deno.test({
 
     await test.step("a mistyped name and the only running master are refused", async () => {
       assert.match(await run("./masterd remove-host hots1", { code: 1 }), /has no master or/);
-      assert.match(await run("./masterd remove-host host1", { code: 1 }), /no other master takes/);
+      assert.match(
+        await run("./masterd remove-host host1", { code: 1 }),
+        /no other master could take over/,
+      );
       await run("grep host1 conf/masters");
     });
 

@@ -269,14 +269,20 @@ Deno.test("deploy-cluster.sh needs --force to overwrite a deployment that this h
 
 Deno.test("deploy-cluster.sh copies the manual, and only warns where it cannot", async () => {
   await using deployment = await Deployment.create("n1", "n2");
-  await mkdir(deployment.source.path("docs"));
-  for (const name of ["a.md", "b.md"]) await deployment.write(`docs/${name}`, name);
+  await mkdir(deployment.source.path("docs/reference"), { recursive: true });
+  for (const name of ["a.md", "b.md", "reference/c.md"]) {
+    await deployment.write(`docs/${name}`, name);
+  }
   await mkdir(deployment.on("n2"), { recursive: true });
   await writeFile(deployment.on("n2", "docs"), "");
   const { code, errors } = await deployment.run();
   assert.equal(code, 0);
   assert.match(errors, /^n2: \[WARN\] Cannot update the manual/);
   assert.equal(await readFile(deployment.on("n1", "docs", "b.md"), "utf8"), "b.md");
+  assert.equal(
+    await readFile(deployment.on("n1", "docs/reference/c.md"), "utf8"),
+    "reference/c.md",
+  );
 });
 
 Deno.test("deploy-cluster.sh recognizes two names of the same host", async () => {

@@ -99,7 +99,7 @@ Deno.test("maintenance and failback in a cluster from init", async (test) => {
     await untilStatus(other, ({ command }) => command?.kind === "standby");
     await chmod(program, 0o644);
     await untilStatus(other, ({ cannotLead }) => cannotLead !== undefined);
-    assert.match(await masterd(1, `maintenance on ${a}`), /not in maintenance: .* it cannot run/);
+    assert.match(await masterd(1, `maintenance on ${a}`), /is refused: .* it cannot run/);
   });
 
   await test.step("forced maintenance of all masters stops the service", async () => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { leaseBudget } from "../../src/election/lease.ts";
 import type { PlannedTiming } from "../../src/hosts/init/timing.ts";
 import { shortOrFull } from "../support/full_run.ts";
-import { planOfSetup, SETUPS } from "../unit/docs/setups.ts";
+import { planOfSetup, SETUPS } from "../support/manual_setups.ts";
 import type { Cluster, Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
 import { runScenario, scenario } from "./scenario.ts";

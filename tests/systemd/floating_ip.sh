@@ -125,7 +125,7 @@ operate_witness() {
   shut_down 3
   is_healthy
   masterd maintenance off host3
-  [[ "$(masterd maintenance on host2 2>&1 || true)" == *"not in maintenance"*"does not serve on host3"* ]]
+  [[ "$(masterd maintenance on host2 2>&1 || true)" == *"is refused"*"does not serve on host3"* ]]
   [[ "$(masterd maintenance on host2 --allow-quorum-loss 2>&1)" == *"warning: ZooKeeper loses its quorum"* ]]
   masterd maintenance off host2
   boot 3

@@ -6,7 +6,7 @@ import { describeStuns, describeTiming, planTiming } from "../../../src/hosts/in
 import { reservedCleanupMs, unitWatchdogMs } from "../../../src/supervisor/lease_reserve.ts";
 import { defaultTimeoutMs } from "../../../src/supervisor/watchdog/timing.ts";
 import { ROOT } from "./pages.ts";
-import { planOfSetup, SETUPS } from "./setups.ts";
+import { planOfSetup, SETUPS } from "../../support/manual_setups.ts";
 
 const PAGE = await Deno.readTextFile(new URL("docs/failover-time.md", ROOT));
 const UNIT = [KEYS.jobmanagerUnits.name, "nginx"] as const;
@@ -58,7 +58,7 @@ Deno.test("the README and the time line have the timing of the tutorial's cluste
   assert.deepEqual(phrases.filter((phrase) => !text.includes(phrase)), []);
 });
 
-Deno.test("each failover time of the manual tolerates its stun in all setups without a watchdog", async () => {
+Deno.test("each failover time of the manual tolerates its stun in all setups without a watchdog", () => {
   const rows = [...PAGE.matchAll(/^\| (\d+) s +\| `(\d+)s`/gm)];
   assert.equal(rows.length, 4);
   const address = [KEYS.virtualIp.name, "10.0.0.9/24"] as const;

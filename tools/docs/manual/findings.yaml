@@ -676,7 +676,7 @@ ZooKeeper:
       ZooKeeper answers, but cannot be used with this configuration. For example, only one side uses
       TLS, a login fails or is missing, or the servers are too old.
     remedy: >-
-      `masterd doctor` names the case and the settings to correct. [Secured
+      `masterd doctor` names the case and the settings to correct. [The reference on
       ZooKeeper](reference/zookeeper.md#errors) explains the errors.
   zookeeper-refuses:
     meaning: >-
@@ -1080,8 +1080,8 @@ Daemons of Flink:
       crash. A failover then waits for the session timeout.
     remedy: >-
       If Flink encrypts its connection to ZooKeeper, let masterd's relay do that instead. With
-      Kerberos, give all ZooKeeper servers the same principal. See [Secured
-      ZooKeeper](security.md#the-key).
+      Kerberos, give all ZooKeeper servers the same principal. See [Programs behind the
+      relay](reference/zookeeper.md#programs-behind-the-relay).
   status-port-closed:
     meaning: >-
       The supervisor of a JobManager cannot open `masterd.flink.status-port`. Flink runs, but that

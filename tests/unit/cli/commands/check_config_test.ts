@@ -23,6 +23,12 @@ Deno.test("check-config shows commands as written, and values derived from other
   assert.ok(out.includes("masterd.zookeeper.tick-time: 2 s  # default"));
 });
 
+Deno.test("check-config prints the failover time and the tolerated stall", async () => {
+  const { out } = await checkConfig([COMMAND, TIMEOUT, "masterd.jobmanager.stop-grace: 1 s"]);
+  // The lease of a session of 10 s lasts 7.1 s.
+  assert.ok(out.includes("# failover time: 10 s; tolerated stall: 6.1 s"), out.join("\n"));
+});
+
 Deno.test("check-config refuses a stop grace period longer than the lease allows, with line and numbers (T18)", async () => {
   const { code, out, errors } = await checkConfig([COMMAND, GRACE, TIMEOUT]);
   assert.deepEqual({ code, out }, { code: 78, out: [] });

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Closing, requireNoData } from "../../../../src/hosts/init/closing.ts";
-import { closingOf, planned, type Texts } from "./planned.ts";
+import { closingOf, planned, type Texts } from "../../../support/planned_init.ts";
 
 const HANDWRITTEN: Texts = {
   "flink-conf.yaml": "high-availability: zookeeper\nhigh-availability.zookeeper.quorum: a:2181\n",

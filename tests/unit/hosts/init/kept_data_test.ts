@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { localHost } from "../../../../src/hosts/host.ts";
 import { requireKeptData } from "../../../../src/hosts/init/kept_data.ts";
-import { planned } from "./planned.ts";
+import { planned } from "../../../support/planned_init.ts";
 
 const CHANGES: [before: string, call: string, servers: string][] = [
   ["a b", "--witness w", "0=a 1=b 2=w"],

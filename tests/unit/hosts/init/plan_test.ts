@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { parseFlinkConf } from "../../../../src/config/syntax/flink_conf.ts";
-import { planned, type Texts } from "./planned.ts";
+import { planned, type Texts } from "../../../support/planned_init.ts";
 
 const MAIN = "flink-conf.yaml";
 const servers = (files: Texts) => files["zoo.cfg"]!.match(/^server.*(?=:2888:3888$)/gm) ?? [];

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { describeChanges, withoutSecrets } from "../../../../src/hosts/init/changes.ts";
 import { isUnchanged } from "../../../../src/hosts/init/generated_files.ts";
-import { planned, plannedFiles, type Texts } from "./planned.ts";
+import { planned, plannedFiles, type Texts } from "../../../support/planned_init.ts";
 import RELEASES from "./released_files.json" with { type: "json" };
 
 const MAIN = "flink-conf.yaml";

@@ -8,7 +8,7 @@ import { runPreflight } from "../../../../src/diagnosis/preflight/preflight.ts";
 import { confFiles } from "../../../../src/hosts/init/conf_texts.ts";
 import { readExisting } from "../../../../src/hosts/init/existing.ts";
 import { planCluster } from "../../../../src/hosts/init/plan.ts";
-import { planned, type Texts } from "./planned.ts";
+import { planned, type Texts } from "../../../support/planned_init.ts";
 import { TestDirectory } from "../../../support/test_directory.ts";
 import { sourceIn } from "../../../support/conf_dir.ts";
 
@@ -126,7 +126,7 @@ Deno.test("units that a kill ends leave masterd release 0.5 s, and room for the 
   assert.equal(leaseBudget(terms).heldMs - unitWatchdogMs(terms, needs) - KILL_DELAY_MS, 500);
   await assert.rejects(
     plan({ failoverMs: 3000, settings: KILLED }),
-    /after-stop-timeout .* at least 4s/,
+    /after-stop-timeout.* at least 4s/,
   );
 });
 

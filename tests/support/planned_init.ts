@@ -1,14 +1,14 @@
 /** Runs the request, the plan and the texts of `init`, without its checks. */
 import assert from "node:assert/strict";
-import { INIT } from "../../../../src/cli/commands/init/command.ts";
-import { requestFrom } from "../../../../src/cli/commands/init/request.ts";
-import { parseOptions } from "../../../../src/cli/options.ts";
-import { type Closing, decideClosing } from "../../../../src/hosts/init/closing.ts";
-import { confFiles } from "../../../../src/hosts/init/conf_texts.ts";
-import { readExisting } from "../../../../src/hosts/init/existing.ts";
-import type { GeneratedFile } from "../../../../src/hosts/init/generated_files.ts";
-import { type Circumstances, type Plan, planCluster } from "../../../../src/hosts/init/plan.ts";
-import { TestDirectory } from "../../../support/test_directory.ts";
+import { INIT } from "../../src/cli/commands/init/command.ts";
+import { requestFrom } from "../../src/cli/commands/init/request.ts";
+import { parseOptions } from "../../src/cli/options.ts";
+import { type Closing, decideClosing } from "../../src/hosts/init/closing.ts";
+import { confFiles } from "../../src/hosts/init/conf_texts.ts";
+import { readExisting } from "../../src/hosts/init/existing.ts";
+import type { GeneratedFile } from "../../src/hosts/init/generated_files.ts";
+import { type Circumstances, type Plan, planCluster } from "../../src/hosts/init/plan.ts";
+import { TestDirectory } from "./test_directory.ts";
 
 export type Texts = Readonly<Record<string, string>>;
 

@@ -1,6 +1,6 @@
 /** The calls of `init` behind each row of the table in docs/failover-time.md. */
-import type { Plan } from "../../../src/hosts/init/plan.ts";
-import { planOf } from "../hosts/init/planned.ts";
+import type { Plan } from "../../src/hosts/init/plan.ts";
+import { planOf } from "./planned_init.ts";
 
 const COMMAND = "--command app";
 const ADDRESS = "--virtual-ip 10.0.0.9/24";
