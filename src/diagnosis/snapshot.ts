@@ -1,3 +1,4 @@
+import type { Replacement } from "../election/added_hosts.ts";
 import type { RefusalKind } from "#zookeeper";
 import { formatHostPort } from "../config/values/host_port.ts";
 import type { HighAvailabilityMode } from "../config/values/high_availability.ts";
@@ -53,6 +54,8 @@ export interface ClusterSnapshot {
   localServerNotes?: readonly string[];
   /** Only doctor looks for it. */
   tickConflict?: TickConflict;
+  /** Likewise: those of `add-host` that are not complete. */
+  replacements?: readonly Replacement[];
   /** Likewise, by asking each host. */
   closedPorts?: readonly ClosedPort[];
   /** The names that a host resolves wrongly, or not at all. */

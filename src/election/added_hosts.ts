@@ -14,7 +14,9 @@ import {
 } from "#zookeeper";
 import { encodeJson, parseObject } from "../base/json_document.ts";
 import { Count, Printable, tryParse } from "../base/schema.ts";
+import { quoted } from "../base/text/shell_word.ts";
 import { normalHost } from "../net/locality.ts";
+import { readChildren } from "./candidates.ts";
 import type { ElectionLayout } from "./layout.ts";
 
 const FORMAT = 1;
@@ -25,7 +27,15 @@ const AddedHost = v.object({
   replaces: v.optional(Printable),
   /** With `replaces`: the ID of the ZooKeeper server that the former host had. */
   serverId: v.optional(Count),
+  /** Afterwards: the name of the former host, which tells a repetition from a typing error. */
+  replaced: v.optional(Printable),
 });
+
+/** A replacement that has begun, and is not complete. */
+export interface Replacement {
+  readonly host: string;
+  readonly replaces: string;
+}
 
 type Place = { layout: ElectionLayout; signal: AbortSignal };
 
@@ -41,6 +51,25 @@ export async function readAddedHost(
     return await orGone(zk.getData(path, { signal }));
   }, { signal });
   return node && decodeAddedHost(node.data);
+}
+
+export async function readReplacements(zk: ZooKeeper, place: Place): Promise<Replacement[]> {
+  const { layout, signal } = place;
+  const hosts = await retryOnConnectionLoss(() => readChildren(zk, layout.addedHosts, { signal }), {
+    signal,
+  });
+  const records = await Promise.all(hosts.map((host) => readAddedHost(zk, host, place)));
+  return hosts.flatMap((host, index) => {
+    const replaces = records[index]?.replaces;
+    return replaces === undefined ? [] : [{ host, replaces }];
+  });
+}
+
+/** The command that completes it. */
+export function replacementCommand({ host, replaces }: Replacement): string {
+  return `masterd add-host ${quoted(host.includes(":") ? `[${host}]` : host)} --replace ${
+    quoted(replaces)
+  }`;
 }
 
 /** A record that cannot be read still says that the host was added. */

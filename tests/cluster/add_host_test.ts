@@ -90,8 +90,32 @@ Deno.test({
 
     await step("a fourth host takes the place of the dead first one", async () => {
       await first.kill();
+      const edited = await run(
+        "cp -r conf /tmp/conf.$$ && sed -i s/host1/host4/ conf/{masters,zoo.cfg,flink-conf.yaml}; " +
+          "./masterd apply; code=$?; cp /tmp/conf.$$/{masters,zoo.cfg,flink-conf.yaml} conf; exit $code",
+        { code: 1 },
+      );
+      assert.match(
+        edited,
+        /Undo that edit of conf, and run masterd add-host host4 --replace host1/,
+      );
+      // The new server still has the ID of host1 then.
+      await run(
+        "exec 3< <(exec ./masterd add-host host4 --replace host1); " +
+          "grep -qm 1 'Step .*: Wait until' <&3 && kill -KILL $!",
+      );
+      const command = /masterd add-host host4 --replace host1/;
+      assert.match(
+        await run("./masterd doctor --json | grep -A 9 replacement-incomplete"),
+        command,
+      );
+      assert.match(await run("! ./masterd apply"), command);
       await add("host4 --replace host1", { isKilled: false });
       assert.match(await run("./masterd add-host host4 --replace host1"), /Nothing to do/);
+      assert.match(
+        await run("./masterd add-host host4 --replace hots1", { code: 1 }),
+        /hots1 is not/,
+      );
     });
 
     await step("the new hosts survive the loss of the last original one", async () => {
@@ -151,7 +175,7 @@ for (const _ of firstOrAll(0, ["all"])) {
         );
         const wait = await cluster.run(operator, "./masterd quorum-status --wait 10");
         assert.match(wait.lines.join("\n") + wait.errors, /host2.*not serving/);
-        await run("./masterd start-cluster --wait 120 || ./masterd quorum-status");
+        await run("./masterd start-cluster --wait=120 || ./masterd quorum-status");
         await run("./masterd remove-host host3");
         assert.deepEqual(daemonsOn(third), []);
       });

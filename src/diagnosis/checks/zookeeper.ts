@@ -12,6 +12,7 @@ import {
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import { clientOptions } from "../../coordination/zookeeper_access.ts";
+import { readReplacements, type Replacement } from "../../election/added_hosts.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
 import type { Clock, Refusal, StorageCheck } from "../snapshot.ts";
 import { CLOCK_WARNING_MS } from "../rules/clock_rules.ts";
@@ -25,6 +26,7 @@ export interface ZooKeeperCheck {
   /** Why TLS, SASL or the version of the servers prevent a session. */
   mismatch?: RefusedError;
   clock?: Clock;
+  replacements?: readonly Replacement[];
   storage?: StorageCheck;
 }
 
@@ -65,16 +67,21 @@ async function checkNodes(
   zk: ZooKeeper,
   { zookeeper: { namespace, sessionTimeoutMs } }: Configuration,
   signal: AbortSignal,
-): Promise<Pick<ZooKeeperCheck, "refusals" | "clock">> {
+): Promise<Pick<ZooKeeperCheck, "refusals" | "clock" | "replacements">> {
   const layout = electionLayout(namespace);
   const parents = [layout.latch, layout.masters, parentPath(layout.connectionInfo)];
-  const [refusals, stamps] = await Promise.all([
+  const [refusals, stamps, replacements] = await Promise.all([
     Promise.all(parents.map((path) => creationRefusal(zk, path, signal))),
     readStamps(zk, layout, signal),
+    // The refusals report a lack of permissions.
+    readReplacements(zk, { layout, signal }).catch((error) => {
+      if (!isZkError(error, "NoAuth")) throw error;
+      return [];
+    }),
   ]);
   const hasLeader = await statIfAllowed(zk, layout.connectionInfo, { signal }) !== undefined;
   const clock = clockOf(stamps, { sessionTimeoutMs, hasHeartbeats: hasLeader });
-  return { refusals: refusals.filter((refusal) => refusal !== undefined), clock };
+  return { refusals: refusals.filter((refusal) => refusal !== undefined), clock, replacements };
 }
 
 /**

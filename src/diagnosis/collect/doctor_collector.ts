@@ -45,6 +45,7 @@ export async function collectEverything(
     masters,
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
+    replacements: check.replacements,
     tickConflict,
     host,
   };

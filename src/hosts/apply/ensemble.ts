@@ -268,8 +268,13 @@ async function planRolling(
   // No server with the new list could follow it.
   const leads = stops === "last" && !hasNewList && states.size > 0 &&
     !states.values().some(({ name }) => name === "leader");
+  const [heir] = change.leaving.flatMap(({ id, host: replaces }) => {
+    const host = change.joining.find((one) => one.id === id)?.host;
+    return host === undefined || leaving.some((one) => one.id === id) ? [] : [{ host, replaces }];
+  });
   return {
     covers: isOfZooCfg,
+    heir,
     formerHosts: distinctHosts(leaving.map(({ host }) => host)),
     beforeDeployment: leads ? leaving.filter(runs).map((one) => yieldStep(one, situation)) : [],
     afterDeployment: steps.filter((step) => step !== false),

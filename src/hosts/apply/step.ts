@@ -3,6 +3,7 @@
  * be safe to repeat, and must leave a cluster from which the remaining steps can be derived again.
  * @module
  */
+import type { Replacement } from "../../election/added_hosts.ts";
 import type { Change } from "../../reload/comparison.ts";
 import { OperationError } from "../errors.ts";
 import type { ConfiguredDaemon, Host, MasterDaemon } from "../host.ts";
@@ -25,6 +26,8 @@ export interface EnsemblePlan {
   covers(change: Change): boolean;
   /** The hosts of the servers that leave. They get the new files, with which these servers do not start again. */
   readonly formerHosts: readonly Host[];
+  /** A server that takes the ID of one whose host does not answer. That host could return and vote with it. */
+  readonly heir?: Replacement;
   readonly beforeDeployment: readonly Step[];
   /** These follow the deployment and the daemon units, and precede all starts and restarts of masters and workers. */
   readonly afterDeployment: readonly Step[];

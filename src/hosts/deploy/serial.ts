@@ -91,7 +91,7 @@ export function nextSerial(
       `There is a newer deployment on ${listed(newer)}, which this host has missed. ` +
         `Nothing was changed. Run masterd deploy-cluster on ${
           newer[0]
-        }, or overwrite it with --force.`,
+        }, or overwrite it with masterd deploy-cluster --force.`,
     );
   }
   const numbers = [own, ...hosts.map(({ serial }) => serial)].map((one) => one?.number ?? 0);

@@ -33,6 +33,7 @@ export const TABLE: Table = {
     "integration/daemon/hooks_test.ts": ["cleanup-pending"],
     "integration/daemon/cluster_memory_test.ts": ["election-changed", "state-lost"],
     "integration/daemon/first_files_test.ts": ["files-differ", "first-files"],
+    "cluster/add_host_test.ts": ["replacement-incomplete"],
     "vm/drbd.sh": ["drbd-no-replica"],
     "systemd/server_data.sh": ["zookeeper-waits"],
     "systemd/short_reserve.sh": ["unit-needs-cleanup"],

@@ -975,6 +975,12 @@ Configuration:
       Fix the command, and try it on that host with `masterd notify --test`. Then run `masterd
       reload`: the master sends a test event, and the finding ends if that succeeds. With Flink, the
       finding ends when that supervisor delivers an event or is restarted, or after a day.
+  replacement-incomplete:
+    meaning: >-
+      `masterd add-host --replace` is still running, or was interrupted. The new ZooKeeper server may
+      still have the ID of the former one. If the former host returns, two servers vote with that ID,
+      and a write can be lost.
+    remedy: Repeat the command that the finding names. Until then, keep the former host switched off.
   restart-would-fail:
     meaning: >-
       A file that a master needs for [its next start or connection](reference/reports.md#the-next-start) is

@@ -90,7 +90,10 @@ async function add(call: Call): Promise<void> {
   try {
     await concludeReplacement(call);
   } catch (error) {
-    if (!(error instanceof OperationError)) throw error;
+    if (!(error instanceof OperationError)) {
+      output.printError("The replacement is not complete. Repeat masterd add-host to finish it.");
+      throw error;
+    }
     // The refusals of apply say that nothing was changed.
     const message = error.message.replace(
       /^Nothing was changed/,
@@ -108,7 +111,7 @@ async function begin({ files, record, isNewMachine }: Edit, call: Call): Promise
   const before = await readRecord(call);
   const write = (record: AddedHost | undefined) =>
     inElection(call, (zk, request) => writeAddedHost(zk, { host, record }, request));
-  await write({ ...before, ...record });
+  await write(record.replaces === undefined ? { ...before } : record);
   await inElection(call, async (zk, request) => {
     await recordAction(zk, "add-host", { zookeeper, detail: request.name, signal: request.signal });
     // The entry was meant for a former machine with that name.

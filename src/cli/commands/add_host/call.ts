@@ -43,7 +43,12 @@ export async function applyEdit(
   let hasBegun = false;
   writeFiles(files, confDir);
   try {
-    await applyConfiguration(context, { operation, lock, onStart: () => void (hasBegun = true) });
+    await applyConfiguration(context, {
+      operation,
+      lock,
+      isPartOfAddition: true,
+      onStart: () => void (hasBegun = true),
+    });
   } catch (error) {
     if (hasBegun) {
       if (!(error instanceof OperationError)) throw error;

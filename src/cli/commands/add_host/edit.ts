@@ -25,7 +25,7 @@ import { isOfAll } from "./all_services.ts";
 import type { Call } from "./call.ts";
 import { checkAddition } from "./checks.ts";
 import { readEnsembleHosts } from "./other_services.ts";
-import { isNewMachine, requireReplaceable } from "./replacement.ts";
+import { hasReplaced, isNewMachine, requireReplaceable } from "./replacement.ts";
 
 export interface Edit {
   /** Those that change. There are none if the host keeps the name of the one that it replaces. */
@@ -44,7 +44,7 @@ export async function prepareEdit(call: Call): Promise<Edit | "unused" | undefin
   const isListed = includes(hostsIn(old), host);
   const former = await findFormer(old, call);
   if (call.replaces !== undefined && former === undefined) {
-    if (isListed) return undefined;
+    if (isListed && (isOfAll(context) || await hasReplaced(call.replaces, call))) return undefined;
     if (isOfAll(context)) return "unused";
     throw refusal(`${call.replaces} is not a host of this cluster, according to conf`);
   }

@@ -16,6 +16,7 @@ import { filesOf, refusal, renumberServer, serverOn } from "../../../hosts/addit
 import { type SurveyedHost, surveyHosts } from "../../../hosts/deployed/survey.ts";
 import { claimProblem } from "../../../hosts/fencing/open_claims.ts";
 import { locateHosts } from "../../../hosts/host.ts";
+import { findHostName } from "../../../hosts/host_names.ts";
 import { type Existing, readExisting } from "../../../hosts/init/existing.ts";
 import { includes } from "../../../hosts/init/placement.ts";
 import type { ListedHost } from "../../../hosts/init/request.ts";
@@ -27,6 +28,16 @@ const INTERVAL_MS = 500;
 
 export function readRecord(call: Call): Promise<AddedHost | undefined> {
   return inElection(call, (zk, request) => readAddedHost(zk, call.host.host, request));
+}
+
+/** Whether an earlier run has begun to give the place of that host to this one. */
+export async function hasReplaced(name: string, call: Call): Promise<boolean> {
+  const { replaces, replaced = replaces && parseHostOperand(replaces).host } =
+    await readRecord(call) ?? {};
+  if (replaced === undefined) return false;
+  const names = [formatHost(replaced).toLowerCase()];
+  return includes([{ host: replaced }], { host: name }) ||
+    await findHostName(formatHost(name), names, call.operation.signal) !== undefined;
 }
 
 /** For a host that keeps its name: whether no earlier run has begun, and the name leads to a machine without daemons. */
@@ -102,7 +113,7 @@ export async function concludeReplacement(call: Call): Promise<void> {
     if (own.length > 0 && !own.some(isRemoval) && !includes([former], call.host)) {
       await leaveMaintenance(zk, name, request);
     }
-    await writeAddedHost(zk, { host, record: {} }, request);
+    await writeAddedHost(zk, { host, record: { replaced: former.host } }, request);
   });
 }
 

@@ -1,5 +1,5 @@
 import { ConfigError, formatProblem } from "../../../base/config_error.ts";
-import { EXIT_OK } from "../../../base/exit_codes.ts";
+import { EXIT_NOT_COMPLETED, EXIT_OK } from "../../../base/exit_codes.ts";
 import { listed } from "../../../base/text/phrases.ts";
 import { withoutMaintenance } from "../../../diagnosis/rules/maintenance_rules.ts";
 import { printable } from "../../../base/text/printable.ts";
@@ -7,6 +7,7 @@ import { misspellingWarnings } from "../../../config/precedence.ts";
 import type { LoadedConfiguration } from "../../../config/read_configuration.ts";
 import { requireLease } from "../../../diagnosis/preflight/lease_check.ts";
 import { runPreflight } from "../../../diagnosis/preflight/preflight.ts";
+import { replacementCommand } from "../../../election/added_hosts.ts";
 import { prepareDeployment } from "../../../hosts/apply/deployment.ts";
 import { planEnsemble } from "../../../hosts/apply/ensemble.ts";
 import {
@@ -29,6 +30,7 @@ import {
   requireHosts,
   requireSafeSettings,
 } from "../../../hosts/apply/refusals.ts";
+import { findReplacements, requireBegun } from "../../../hosts/apply/replacements.ts";
 import { type Actions, type EnsemblePlan, refusal, type Step } from "../../../hosts/apply/step.ts";
 import { monitorCluster } from "../../../hosts/cluster_monitor.ts";
 import { requireDeviceFiles, requireFencingMasters } from "../../../hosts/deploy/fence_files.ts";
@@ -59,6 +61,8 @@ export interface ApplyOptions {
   readonly mayStop?: boolean;
   /** Called before the first step. Until then, no host has changed. */
   readonly onStart?: () => void;
+  /** The caller is `add-host`, which completes its replacement, and reports the result itself. */
+  readonly isPartOfAddition?: boolean;
 }
 
 interface Decision {
@@ -90,11 +94,24 @@ export async function applyConfiguration(
   context: CommandContext,
   options: ApplyOptions,
 ): Promise<void> {
-  const { lock, mayStop, operation: { output } } = options;
-  const operation = { ...options.operation, output: { ...output, isBrief: true } };
-  const { loaded, ensemble, ...decision } = await decide(context, { ...options, operation });
+  const { lock, mayStop, isPartOfAddition, operation: { output, ssh } } = options;
+  const operation = {
+    ...options.operation,
+    // One dead host is no sign that the hosts lack SSH.
+    ssh: { ...ssh, onFailure: undefined },
+    output: { ...output, isBrief: true },
+  };
+  const { loaded, ensemble, ...decision } = await decide(context, {
+    ...options,
+    operation,
+    onNoSsh: ssh.onFailure,
+  });
   const { configuration } = loaded;
-  const { hasNewUnit } = await checkProgram(loaded, { ...operation, ...decision });
+  const [{ hasNewUnit }, replacements] = await Promise.all([
+    checkProgram(loaded, { ...operation, ...decision }),
+    isPartOfAddition ? [] : findReplacements(decision.cluster, operation.signal),
+  ]);
+  if (ensemble?.heir && !isPartOfAddition) requireBegun(ensemble.heir, replacements);
   const receivers = [...receiversOf(decision.cluster), ...ensemble?.formerHosts ?? []];
   await using deployment = await prepareDeployment(distinctHosts(receivers), {
     ...operation,
@@ -107,9 +124,21 @@ export async function applyConfiguration(
   const steps = planSteps({ cluster, work, ensemble, undeployed, hasUnits, hasNewUnit });
   for (const line of skippedHosts(cluster)) output.print(line);
   for (const line of silentServers(cluster, work)) output.printError(printable(line));
-  if (steps.length === 0) {
-    return output.print(remainingWork(cluster) ?? "Nothing to do: the cluster matches conf.");
-  }
+  const conclude = (cluster: Observation, success: string): void => {
+    const [open] = replacements;
+    if (open !== undefined) {
+      throw new OperationError(
+        printable(
+          `The replacement of ${open.replaces} is not complete. Run ${replacementCommand(open)}.`,
+        ),
+        { exitCode: EXIT_NOT_COMPLETED },
+      );
+    }
+    const text = remainingWork(cluster) ??
+      (isPartOfAddition && steps.length > 0 ? undefined : success);
+    if (text !== undefined) output.print(text);
+  };
+  if (steps.length === 0) return conclude(cluster, "Nothing to do: the cluster matches conf.");
   for (const line of describePlan(steps)) output.print(printable(line));
   const reason = steps.find(({ stopReason }) => stopReason)?.stopReason;
   if (reason !== undefined && !mayStop) {
@@ -122,7 +151,7 @@ export async function applyConfiguration(
   await using _mark = ensemble && await openServerOperation(configuration, operation);
   await runSteps(steps, actions, context);
   const snapshot = await takeSnapshot(configuration, operation.signal);
-  output.print(remainingWork({ ...cluster, snapshot }) ?? "The cluster matches conf.");
+  conclude({ ...cluster, snapshot }, "The cluster matches conf.");
 }
 
 /** Only the operator knows whether the program needs a reload or a restart for its own files. */
@@ -144,7 +173,7 @@ function remainingWork({ snapshot, wanted }: Observation): string | undefined {
 /** Throws the refusals that follow from conf and the running daemons. */
 async function decide(
   context: CommandContext,
-  options: ApplyOptions & { hasWaited?: boolean },
+  options: ApplyOptions & { hasWaited?: boolean; onNoSsh?: () => void },
 ): Promise<Decision> {
   const { operation, lock, mayStop, hasWaited } = options;
   const loaded = await loadFor(context);
@@ -160,6 +189,9 @@ async function decide(
   if (wasLocked === false) await lock?.confirm();
   // Another run may have ended since the observation.
   if (wasLocked === false && lock?.isHeld && !hasWaited) return await again();
+  const others = cluster.hosts.filter(({ isLocal }) => !isLocal);
+  const isSilent = (host: Host) => cluster.unreachable.some((one) => one.host === host);
+  if (others.length > 0 && others.every(isSilent)) options.onNoSsh?.();
   requireSafeSettings(cluster, loaded);
   requireHosts(cluster);
   const ensemble = await planEnsemble(cluster, operation);

@@ -828,6 +828,11 @@ export const SITUATIONS: readonly [
     /does not find the other hosts: on b, c does not resolve$/,
   ],
   [
+    "replacement-incomplete",
+    { replacements: [{ host: "d", replaces: "c" }] },
+    /The replacement of c is not complete/,
+  ],
+  [
     "masters-busy",
     withStandby({ role: "stopping" }),
     /^b:8081 is stopping$/,
