@@ -16,7 +16,7 @@ import {
 } from "./latch.ts";
 import { LatchLeadership } from "./latch_leadership.ts";
 import type { ElectionLayout } from "./layout.ts";
-import type { Leadership } from "./leadership.ts";
+import type { LatchCheck, Leadership } from "./leadership.ts";
 import { MaintenanceError, waitForEndOfMaintenance } from "./maintenance.ts";
 import type { FitnessSource } from "./queue_place.ts";
 import { ReleaseTimeout } from "./release_timeout.ts";
@@ -57,7 +57,7 @@ export interface CampaignOptions extends Pick<SwitchoverCandidateOptions, "onPla
   /** Called whenever this candidate has joined the queue. */
   onQueued?: () => void;
   /** May be called while a new leadership is being confirmed, to prepare for it; must not throw. */
-  onTurn?: () => void;
+  onTurn?: (latch: LatchCheck) => void;
   logger: Logger;
   /**
    * Ends the campaign and leaves the queue. A leadership that was won continues, but after this
@@ -160,7 +160,7 @@ async function awaitTurnAndConfirm(
     stopping: options.signal,
   });
   // Not immediately, because the write that confirms the leadership must be sent first.
-  const turn = onTurn && !continued ? setImmediate(onTurn) : undefined;
+  const turn = onTurn && !continued ? setImmediate(onTurn, leadership.latchCheck) : undefined;
   // On a slow link, a session survives although its lease is never long enough.
   const limit = continued ? undefined : setTimeout(() => {
     logger.warn("cannot confirm a lease within the session timeout");

@@ -25,6 +25,8 @@ import type { SwitchoverReader } from "./state_reader.ts";
 import { keepWatching, type Round, warnOnce, watchUntil } from "../watch_loop.ts";
 
 const UNIT_CHECK_MS = 1000;
+/** The start of a new leader goes first. */
+const START_MS = 80;
 
 export interface SwitchoverCandidateOptions {
   layout: ElectionLayout;
@@ -108,7 +110,8 @@ export class SwitchoverCandidate implements AsyncDisposable {
       // A conflict triggers the watch, which starts another attempt.
       if (!isZkError(error, "NoNode", "BadVersion", "NodeExists")) warn(error);
     };
-    await keepWatching(this.#zk, (round) => this.#update(round), { onError, signal });
+    const settleMs = () => this.#stage === "leading" ? START_MS : 0;
+    await keepWatching(this.#zk, (round) => this.#update(round), { onError, settleMs, signal });
   }
 
   /** Reads the request and acts on it. */

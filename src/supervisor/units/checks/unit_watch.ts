@@ -57,8 +57,10 @@ export class UnitWatch {
   /** The mounts whose device must exist on a standby, too. */
   #needingDevice: readonly string[] = [];
   #wrongMounts: UnitProblem[] = [];
-  /** The beginning of the last survey, unless it has found a problem or has served a start. */
-  #startable: { at: number; loadMark: string; run: Holdings["run"] } | undefined;
+  /** The last survey, unless it has found a problem or has served a start. `confirmedAt` is about the drop-in files. */
+  #startable:
+    | { at: number; confirmedAt: number; loadMark: string; run: Holdings["run"] }
+    | undefined;
   #preparing: Promise<unknown> | undefined;
   /** The units that systemd had called active. That says nothing once the holdings have another run. */
   #active: { names: string[]; run: Holdings["run"] } | undefined;
@@ -118,10 +120,13 @@ export class UnitWatch {
 
   /** Lets the survey of the next `requireStartable()` overlap with the election and the addresses, if it needs one. */
   prepare(): void {
-    if (this.#isPrepared) return;
-    const limit = { act: "Asking systemd", timeoutMs: CURRENT_MS };
+    const confirm = async (signal: AbortSignal): Promise<void> => {
+      if (!this.#isPrepared || !await this.#hasDropIns()) await this.#survey(signal);
+      else this.#startable &&= { ...this.#startable, confirmedAt: monotonicNow() };
+    };
     // `requireStartable()` repeats a survey that has failed.
-    this.#preparing = abandonAfter((signal) => this.#survey(signal), limit).catch(() => {});
+    this.#preparing = abandonAfter(confirm, { act: "Asking systemd", timeoutMs: CURRENT_MS })
+      .catch(() => {});
   }
 
   /** Updates the members before a start. Rejects with a CommandStartError or the signal's reason. */
@@ -131,7 +136,8 @@ export class UnitWatch {
       await this.#preparing;
       for (;; await delay(RETRY_MS, { signal })) {
         try {
-          const isKnown = this.#isPrepared && await this.#hasDropIns();
+          const isKnown = this.#isPrepared &&
+            monotonicNow() - this.#startable!.confirmedAt < CURRENT_MS;
           const reason = isKnown ? undefined : await this.#survey(signal);
           if (reason) return `${reason}; run masterd install-units`;
           const occupied = await this.#findOccupiedPath(signal);
@@ -301,7 +307,8 @@ export class UnitWatch {
       return "it needs a daemon unit of the system, root and cgroup v2 to run program units";
     }
     const { run } = this.#options.holdings();
-    const beginning = { at: monotonicNow(), loadMark: host.system.loadMark(), run };
+    const at = monotonicNow();
+    const beginning = { at, confirmedAt: at, loadMark: host.system.loadMark(), run };
     this.#startable = undefined;
     const suspects = await host.system.protectedUnits();
     await host.survey({ suspects, signal });
