@@ -46,7 +46,13 @@ async function start(network: Network, { masters, servers, server = "apache" }: 
     assert.deepEqual(epochs, epochs.toSorted((a, b) => Number(a - b)));
     return epochs.filter((one) => one > epoch).length;
   };
-  return { cluster, operator, run, add };
+  /** Without a token, only the host of the leader may write. */
+  const put = async (name: string, value: number): Promise<void> => {
+    const leader = await run("./masterd leader");
+    const on = network.hosts.find((host) => leader.includes(`${host.name}:`))!;
+    await run(`echo ${value} | ./masterd state put ${name} -`, { on });
+  };
+  return { cluster, operator, run, add, put };
 }
 
 function daemonsOn(host: Host): string[] {
@@ -58,7 +64,7 @@ Deno.test({
   ignore: !rights,
   async fn({ step }) {
     await using network = await Network.start({ hosts: 4 });
-    const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+    const { cluster, operator, run, add, put } = await start(network, { masters: 2, servers: 1 });
     const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
 
     await step("a refusal leaves conf as it was", async () => {
@@ -77,7 +83,7 @@ Deno.test({
     const hasGrown = await step(
       "the third host gets a master, and two hosts a server",
       async () => {
-        await run("echo 4711 | ./masterd state put order -");
+        await put("order", 4711);
         await using writer = new StateWriter(cluster, network.hosts);
         await writer.assertNothingLost(operator);
         await add("host3", { isKilled: shortOrFull(false, true) });
@@ -187,9 +193,9 @@ for (const _ of firstOrAll(0, ["all"])) {
     ignore: !rights,
     async fn({ step }) {
       await using network = await Network.start({ hosts: 4 });
-      const { cluster, operator, run, add } = await start(network, { masters: 2, servers: 1 });
+      const { cluster, operator, run, add, put } = await start(network, { masters: 2, servers: 1 });
       const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
-      await run("echo 42 | ./masterd state put answer -");
+      await put("answer", 42);
 
       await step("a witness gets only a server", async () => {
         await add("host3 --witness", { isKilled: false });
