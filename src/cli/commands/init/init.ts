@@ -37,7 +37,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, isConfDir } from "../../configuration_files.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
-import { usesPackageUser } from "../../invocation.ts";
+import { invocation, usesPackageUser } from "../../invocation.ts";
 import { completeInstallation } from "../../single_binary.ts";
 import { checkHosts, validate, type Validated } from "./checks.ts";
 import { printNextStep, reportProtection, reportServers, warnOfChanges } from "./report.ts";
@@ -110,7 +110,7 @@ export async function init(context: CommandContext): Promise<number> {
     const draft = found || choice ? await draftFor(found ?? {}, choice) : first;
     const result = isDeepStrictEqual(draft.files, first.files) ? checked : await check(draft);
     const written = await write(draft, result, { old, context });
-    await report(draft, result, { found, written, context });
+    await report(draft, result, { old, found, written, context });
     return EXIT_OK;
   });
 }
@@ -236,7 +236,8 @@ async function write(
 async function report(
   { plan, files, closing }: Draft,
   { configuration, needs }: Validated,
-  { found, written, context }: {
+  { old, found, written, context }: {
+    old: Existing;
     found?: Inspection;
     written: readonly string[];
     context: CommandContext;
@@ -264,6 +265,11 @@ async function report(
   // start-cluster.sh copies the configuration only to hosts without an installation.
   const installed = found?.hosts.filter(({ isInstalled }) => isInstalled || context.package) ??
     needs;
+  if (old.isCluster && written.length > 0) {
+    print(
+      `If the cluster is running, the only next step is ${invocation(directories, context)} apply.`,
+    );
+  }
   printNextStep({
     ...directories,
     runsUnits: configuration.jobmanager.command?.units !== undefined,
