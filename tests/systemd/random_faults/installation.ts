@@ -15,7 +15,7 @@ export async function install(cluster: Cluster): Promise<void> {
   );
   await cluster.insist("mkdir -p conf && echo 1 >conf/app.conf");
   // The observers ask the servers without a key. A release that lacks this option writes an open cluster anyway.
-  const open = "$(./masterd init --help | grep -o -m 1 -e --no-secure)";
+  const open = `$(${directory}/masterd init --help | grep -o -m 1 -e --no-secure)`;
   await cluster.insist(`./masterd init ${open} ${initArguments(cluster).join(" ")}`);
   if (setup.hasFencing) {
     await cluster.machines.call("write_fence_files", 1, ...setup.masters);
