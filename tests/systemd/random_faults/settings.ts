@@ -52,7 +52,7 @@ export async function editSetting(cluster: Cluster, need: Need, host: number): P
   if (advised === undefined) throw new Error(`No advice:\n${lastOutput(cluster)}`);
   await cluster.run(`./${advised}`, {
     host,
-    effect: { isRestarted: need !== "reload" && cluster.setup.hasCommand },
+    effect: { isRestarted: need === "restart" && cluster.setup.hasCommand },
   });
   await expectApplied(cluster);
   return true;
