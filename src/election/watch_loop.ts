@@ -48,6 +48,12 @@ export async function* eachChange(
 ): AsyncGenerator<Round, void, void> {
   using changes = new ChangeListener(zk);
   using timer = new DeadlineTimer(changes.notify);
+  async function nextChange(dueAt: number): Promise<void> {
+    timer.set(dueAt);
+    // It rejects only when the signal aborts, which ends the loop.
+    await changes.next(signal).catch(() => {});
+    timer.set(Infinity);
+  }
   while (!signal.aborted) {
     changes.reset();
     let dueAt = Infinity;
@@ -57,12 +63,15 @@ export async function* eachChange(
       wakeAt: (time) => dueAt = Math.min(dueAt, time ?? Infinity),
       signal,
     };
-    timer.set(dueAt);
-    // It rejects only when the signal aborts, which ends the loop.
-    await changes.next(signal).catch(() => {});
-    timer.set(Infinity);
+    await nextChange(dueAt);
     const pauseMs = isFinal(zk.state) ? undefined : settleMs?.();
-    if (pauseMs) await sleep(pauseMs, signal);
+    if (!pauseMs) continue;
+    // The end of the session ends the pause; other changes do not.
+    const settledAt = monotonicNow() + pauseMs;
+    while (monotonicNow() < settledAt && !isFinal(zk.state) && !signal.aborted) {
+      changes.reset();
+      await nextChange(settledAt);
+    }
   }
 }
 
