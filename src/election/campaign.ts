@@ -1,4 +1,4 @@
-import { clearImmediate, setImmediate } from "node:timers";
+import timers from "node:timers";
 import { type Acl, joinPath, OPEN_ACL, type ZooKeeper } from "#zookeeper";
 import { AnySignal } from "../base/async/any_signal.ts";
 import { delay } from "../base/async/delay.ts";
@@ -160,7 +160,9 @@ async function awaitTurnAndConfirm(
     stopping: options.signal,
   });
   // Not immediately, because the write that confirms the leadership must be sent first.
-  const turn = onTurn && !continued ? setImmediate(onTurn, leadership.latchCheck) : undefined;
+  const turn = onTurn && !continued
+    ? timers.setImmediate(() => onTurn(leadership.latchCheck))
+    : undefined;
   // On a slow link, a session survives although its lease is never long enough.
   const limit = continued ? undefined : setTimeout(() => {
     logger.warn("cannot confirm a lease within the session timeout");
@@ -170,7 +172,7 @@ async function awaitTurnAndConfirm(
     await leadership.confirm(signal);
   } finally {
     clearTimeout(limit);
-    clearImmediate(turn);
+    timers.clearImmediate(turn);
   }
   return leadership;
 }

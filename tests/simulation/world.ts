@@ -1,4 +1,5 @@
 import { nextTick } from "node:process";
+import timers from "node:timers";
 import { onViolation } from "../../src/base/invariant.ts";
 import { type RandomSource, randomSource } from "../support/random_source.ts";
 
@@ -82,6 +83,8 @@ export class World implements Disposable {
         this.#current.after(Math.max(1, ms) / this.#current.clock.rate + this.between(0, 1), act),
     );
     this.replace(globalThis, "clearTimeout", (task?: Task) => task && this.cancel(task));
+    this.replace(timers, "setImmediate", (act: () => void) => this.#current.after(0, act));
+    this.replace(timers, "clearImmediate", clearTimeout);
     this.replace(globalThis, "setInterval", (act: () => void, ms: number) => {
       const interval = {
         timer: setTimeout(function repeat() {
