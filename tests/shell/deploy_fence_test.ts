@@ -50,7 +50,7 @@ Deno.test("neither a rollback nor a deployment deletes the fence files of a runn
   });
   assert.match(await outcomeOf(deployment), /^0/);
   fencing = { agent: "fence_ipmilan", hasClaim: false, devices: [] };
-  const refusal = /^1 .*deletes conf\/fence\/n1, which the running masters need.*rolling-restart/s;
+  const refusal = /^1 .*deletes conf\/fence\/n1, which the running masters need.*masterd apply/s;
   assert.match(await outcomeOf(deployment, "--rollback"), refusal);
 
   await source.configure({ "fence/key": null });

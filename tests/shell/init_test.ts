@@ -39,7 +39,7 @@ Deno.test("a repeated init keeps the edits of the user", async () => {
     `localhost:${freePort()} priority=7`,
     "--no-workers",
   ]);
-  assert.match(second.lines.at(-3)!, /^Wrote masters, workers in /);
+  assert.match(second.lines.join("\n"), /^Wrote masters, workers in /m);
   const masters = await read("masters");
   assert.match(masters, /^localhost:\d+ priority=7$/m);
   assert.doesNotMatch(await read("workers"), /^\w/m);

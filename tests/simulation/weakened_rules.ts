@@ -168,7 +168,7 @@ export const WEAKENED_RULES: Readonly<Record<string, Weakening>> = {
   "a write waits for a share of the session": {
     file: "heartbeat.ts",
     replace: ["this.urgentLimits?.answerLimitMs ?? ", ""],
-    scenario: "with a hook",
+    scenario: "outlasts the loss of another host",
   },
   "an attempt to connect waits for a share of the session": {
     file: "lease.ts",
@@ -657,11 +657,14 @@ export async function runWeakened(
       (path) => new URL(path, original).href,
     );
     const imports = {
+      // Unlike deno.json, an import map needs an entry of its own for the files inside a package.
       ...Object.fromEntries(
-        Object.entries(config.imports).filter(([, to]) => to.startsWith("npm:")),
+        Object.entries(config.imports).flatMap(([name, to]) =>
+          to.startsWith("npm:")
+            ? [[name, to], [`${name}/`, `${to.replace(":", ":/")}/`]]
+            : [[name, import.meta.resolve(name)]]
+        ),
       ),
-      "@exodus/bytes/": `${config.imports["@exodus/bytes"].replace(":", ":/")}/`,
-      "#zookeeper": import.meta.resolve("#zookeeper"),
       [original.href]: pathToFileURL(copy),
     };
     await Deno.writeTextFile(copy, text);
