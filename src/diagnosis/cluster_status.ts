@@ -1,10 +1,11 @@
 import { delay } from "../base/async/delay.ts";
 import { monotonicNow } from "../base/clock.ts";
+import { isTooOld } from "../base/version.ts";
 import { type ClusterCollector, hasLostQuorum } from "./collect/cluster_collector.ts";
 import { applyRules, type Diagnosis, RULES } from "./rules/diagnosis.ts";
 import { uncopiedKib } from "./rules/drbd_rules.ts";
 import { hasTrait } from "./rules/finding.ts";
-import type { ClusterSnapshot } from "./snapshot.ts";
+import { answering, type ClusterSnapshot } from "./snapshot.ts";
 
 /** A snapshot and what is wrong with the cluster. */
 export interface ClusterStatus extends Diagnosis {
@@ -72,7 +73,9 @@ export async function waitUntilHealthy(
 
 /** Whether an obstacle stays until an operator acts, whatever becomes of the others. Without ZooKeeper, it may be outdated. */
 export function needsOperator({ obstacles, snapshot }: ClusterStatus): boolean {
-  return snapshot.election.kind === "seen" &&
+  if (snapshot.election.kind !== "seen") return false;
+  // The finding about older masters also covers killed ones, whose sessions expire on their own.
+  return answering(snapshot).some(({ status }) => isTooOld(status.node.version)) ||
     obstacles.some(({ name }) => hasTrait(RULES, name, "needs-operator"));
 }
 

@@ -275,7 +275,7 @@ export const MASTER_RULES: readonly Rule[] = [
   }),
   rule({
     name: "version-too-old",
-    traits: ["names-nodes", "needs-operator"],
+    traits: ["names-nodes"],
     severity: "critical",
     when: ({ election: { kind, registrations = [] } }) =>
       kind === "seen" ? some(registrations.filter(({ version }) => isTooOld(version))) : undefined,

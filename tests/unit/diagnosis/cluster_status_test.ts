@@ -3,12 +3,14 @@ import {
   type ClusterStatus,
   collectStatus,
   judgeForSetup,
+  needsOperator,
+  statusOf,
   waitUntilHealthy,
 } from "../../../src/diagnosis/cluster_status.ts";
 import { STALE, withReplicas } from "../../support/examples/replicas.ts";
 import type { CollectOptions } from "../../../src/diagnosis/collect/cluster_collector.ts";
 import type { ClusterSnapshot } from "../../../src/diagnosis/snapshot.ts";
-import { cluster, master, SILENT } from "../../support/examples/snapshots.ts";
+import { cluster, election, master, reports, SILENT } from "../../support/examples/snapshots.ts";
 
 const signal = new AbortController().signal;
 const WELL = cluster();
@@ -76,4 +78,16 @@ Deno.test("judgeForSetup() tolerates a copy of DRBD once it has advanced, and st
     return obstacles.length;
   });
   assert.deepEqual(results, [1, 1, 0]);
+});
+
+Deno.test("the session of an older master that no longer runs ends without an operator", () => {
+  const registration = { participant: "a:8081", session: "0x3", pid: 1, startedAt: null };
+  const statusWith = (version: string) =>
+    statusOf(cluster({
+      masters: [master("a:8081", reports({ version }))],
+      election: election({ registrations: [{ ...registration, version: "0.7.0" }] }),
+    }));
+  assert.ok(statusWith("0.9.0").obstacles.some(({ name }) => name === "version-too-old"));
+  assert.equal(needsOperator(statusWith("0.9.0")), false);
+  assert.equal(needsOperator(statusWith("0.7.0")), true);
 });
