@@ -93,7 +93,7 @@ async function startWithWorkers(
   await cp(binary, operator.path(`${HOME}/masterd`));
   await ask(
     `./masterd init ${names.slice(0, MASTERS).join(" ")} --skip-checks --failover-time 30s ` +
-      `--command 'sleep 100000' && printf '%s\\n' ${names.join(" ")} >conf/workers`,
+      `--secure --command 'sleep 100000' && printf '%s\\n' ${names.join(" ")} >conf/workers`,
   );
   await ask("./masterd start-cluster --wait=600");
   return ask;
