@@ -42,11 +42,12 @@ export async function tryLastingDefects(cluster: Cluster): Promise<void> {
   ) return;
   await world.run(sessionTimeoutMs);
   await expectRecovery(cluster);
-  const [leader, ...standbys] = (await cluster.readQueue() ?? []).map((name) =>
-    cluster.masters.get(name)
-  );
+  const queue = await cluster.readQueue() ?? [];
+  // After a renaming, `cluster.masters` may have a dead process under a name that another host uses.
+  const running = cluster.processes.filter(({ actor }) => !actor.isDead);
+  const [leader, ...standbys] = queue.map((name) => running.find((one) => one.name === name));
   // A replaced host may still be in the queue under the name of its replacement.
-  const names = cluster.processes.filter(({ actor }) => !actor.isDead).map(({ name }) => name);
+  const names = running.map(({ name }) => name);
   if (leader === undefined || leader !== cluster.leader || new Set(names).size < names.length) {
     return;
   }
