@@ -103,6 +103,8 @@ turning_off() {
   refuses 'running masters need' 1 ./masterd deploy-cluster
   run 1 'mv fence conf; mv conf/flink-conf.yaml{.kept,}'
   run 1 "$(page 'rm -r conf/fence')"
+  wait_for 90 says 'srv-app.mount mounts a block device.*allow-unfenced-disks' 1 ./masterd status
+  run 1 "echo 'masterd.jobmanager.allow-unfenced-disks: true' >>conf/flink-conf.yaml; ./masterd apply"
   run 1 './masterd status --wait 240; ./masterd switchover host2:8081; ./masterd status --wait 240'
   if grep -Ei 'fenc|warning' "${OUTPUT}"; then false; fi
   on 2 '[ ! -e /opt/masterd/conf/fence/host1 ]'
