@@ -6,6 +6,8 @@ set -Eeuo pipefail
 source tests/support/probes.sh
 # shellcheck source=tests/systemd/hosts.sh
 source tests/systemd/hosts.sh
+# shellcheck source=tests/systemd/refusals.sh
+source tests/systemd/refusals.sh
 trap 'echo "FAILED: line ${BASH_LINENO[*]} ${LINENO}: ${BASH_COMMAND}"; tail -n 10 "${hosts_dir}"/*/root/opt/*/log/*.log' ERR
 trap remove_hosts EXIT
 
@@ -22,7 +24,6 @@ commands_of() { # CLUSTER
 masterd() { on "${FIRST_HOST[$1]}" "cd /opt/$1 && ./masterd ${*:2}"; } # CLUSTER ARGUMENT...
 is_served_by() { [[ "$(curl --noproxy '*' -fs -m 2 "http://${ADDRESS[$1]}")" == "host$2" ]]; } # CLUSTER N
 is_well() { masterd "$1" status --wait 240 >/dev/null && { wait_for 60 masterd "$1" doctor &>/dev/null || masterd "$1" doctor; }; }
-fails_with() { local output && ! output="$("${@:2}" 2>&1)" && grep -E -- "$1" <<<"${output}"; } # PATTERN COMMAND...
 server_pid() { on "${WITNESS}" "systemctl show --value --property MainPID 'masterd-$1-*-zookeeper-3.service'" | grep '^[1-9]'; }
 
 copy_binary() { on "$1" 'cat >masterd && chmod +x masterd' <"${MASTERD_BIN:-dist/masterd}"; } # N
@@ -39,7 +40,7 @@ refuse_same_directory() {
   local init key
   init="$(commands_of mail | sed 's|/opt/mail|/opt/masterd|; /install-units/d')"
   key="$(on "${WITNESS}" sha256sum /opt/masterd/conf/zookeeper.pem)"
-  fails_with '^host3: error: /opt/masterd/conf belongs to the cluster of host1 and host2' on 4 "set -e; ${init}"
+  fails_with 'host3: error: /opt/masterd/conf belongs to the cluster of host1 and host2' on 4 "set -e; ${init}"
   fails_with 'on host3 belongs to the cluster of' on 4 "set -e; ${init} --skip-checks; ./masterd deploy-cluster"
   [[ "$(on "${WITNESS}" sha256sum /opt/masterd/conf/zookeeper.pem)" == "${key}" ]]
   on 4 rm -r /opt/masterd

@@ -141,10 +141,12 @@ export async function checkHosts(
     results.set(host, { ...own, ...facts, isInstalled });
   });
   const inspected = hosts.flatMap((host) => results.get(host) ?? []);
+  // These refusals advise moving or deleting data, so they must not see that of another cluster on a witness.
+  const unshared = inspected.filter(({ host }) => occupants.get(host) === undefined);
   // Before the findings, which would only report the ports of such a cluster.
-  requireNoDataOnHosts(operation.closing, inspected);
+  requireNoDataOnHosts(operation.closing, unshared);
   // The host that does not answer may have the data.
-  if (inspected.length === hosts.length) requireKeptData(inspected, operation.old.servers);
+  if (unshared.length === hosts.length) requireKeptData(unshared, operation.old.servers);
   const connections = await tryRoutes(routesOf(inspected), { ssh, signal });
   const fit: HostNote[] = [], notes: HostNote[] = [], errors: string[] = [];
   for (const host of hosts) {
