@@ -42,7 +42,9 @@ start_old_release() {
 }
 
 close_cluster() {
-  [[ "$(first doctor)" =~ note:\ everybody.*masterd\ secure.*chmod\ 700 ]]
+  # As after a restore from a backup.
+  on 1 chmod 755 /opt/masterd/state/zookeeper-1
+  [[ "$(first doctor | tee >(cat >&2))" =~ note:\ everybody.*masterd\ secure.*chmod\ 700 ]]
   first stop-cluster
   fails_with 'Another service.*/opt/second/conf' first secure
   # The second service continues in failsafe mode.
