@@ -40,6 +40,10 @@ Deno.test("a repeated init keeps the edits of the user", async () => {
     "--no-workers",
   ]);
   assert.match(second.lines.join("\n"), /^Wrote masters, workers in /m);
+  assert.deepEqual(second.lines.slice(-2), [
+    `Next, if the cluster is not running: ${next}`,
+    `Next, if it is running: '${installation.path("masterd")}' apply`,
+  ]);
   const masters = await read("masters");
   assert.match(masters, /^localhost:\d+ priority=7$/m);
   assert.doesNotMatch(await read("workers"), /^\w/m);

@@ -37,7 +37,7 @@ import type { CommandContext } from "../../command_context.ts";
 import { findDirectories, isConfDir } from "../../configuration_files.ts";
 import { printWarnings, UsageError } from "../../errors.ts";
 import { runOperation } from "../../host_operation.ts";
-import { invocation, usesPackageUser } from "../../invocation.ts";
+import { usesPackageUser } from "../../invocation.ts";
 import { completeInstallation } from "../../single_binary.ts";
 import { checkHosts, validate, type Validated } from "./checks.ts";
 import { printNextStep, reportProtection, reportServers, warnOfChanges } from "./report.ts";
@@ -265,13 +265,9 @@ async function report(
   // start-cluster.sh copies the configuration only to hosts without an installation.
   const installed = found?.hosts.filter(({ isInstalled }) => isInstalled || context.package) ??
     needs;
-  if (old.isCluster && written.length > 0) {
-    print(
-      `If the cluster is running, the only next step is ${invocation(directories, context)} apply.`,
-    );
-  }
   printNextStep({
     ...directories,
+    hasChanged: old.isCluster && written.length > 0,
     runsUnits: configuration.jobmanager.command?.units !== undefined,
     needsDeployment: installed.some(({ host }) => !host.isLocal),
     hasSystemd: found?.hosts.every(({ hasSystemd }) => hasSystemd) ?? usesPackageUser(directories),

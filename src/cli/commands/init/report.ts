@@ -81,7 +81,13 @@ export function reportServers(
 }
 
 export function printNextStep(
-  place: Directories & { needsDeployment: boolean; runsUnits: boolean; hasSystemd: boolean },
+  place: Directories & {
+    /** The files of an existing cluster have changed. */
+    hasChanged: boolean;
+    needsDeployment: boolean;
+    runsUnits: boolean;
+    hasSystemd: boolean;
+  },
   context: CommandContext,
 ): void {
   const { print } = context;
@@ -89,7 +95,12 @@ export function printNextStep(
   const deploy = place.needsDeployment ? `${masterd} deploy-cluster && ` : "";
   const install = `${masterd} install-units`;
   const start = `${masterd} start-cluster --wait`;
-  if (place.runsUnits) return print(`Next: ${deploy}${install}`);
+  const next = (command: string): void => {
+    if (!place.hasChanged) return print(`Next: ${deploy}${command}`);
+    print(`Next, if the cluster is not running: ${deploy}${command}`);
+    print(`Next, if it is running: ${masterd} apply`);
+  };
+  if (place.runsUnits) return next(install);
   if (!place.hasSystemd) {
     print(`On hosts with systemd, ${install} starts the cluster at each boot.`);
   } else if (usesPackageUser(place)) {
@@ -97,5 +108,5 @@ export function printNextStep(
       "Commands run as the user masterd, in a sandbox. If yours needs root, add --as-root below.",
     );
   } else print(`install-units starts the cluster now and at each boot; ${start} only now.`);
-  print(`Next: ${deploy}${place.hasSystemd ? install : start}`);
+  next(place.hasSystemd ? install : start);
 }
