@@ -9,6 +9,8 @@ import { isLoopback } from "../net/locality.ts";
 import type { OwnFitness } from "./policy/own_fitness.ts";
 
 const FORGET = "without ZooKeeper, only a restart of this master ends that";
+const REGAIN_QUORUM =
+  "start another ZooKeeper server instead, or see docs/troubleshooting.md#replace-two-lost-hosts";
 
 /** Undefined if only the other masters or ZooKeeper could still prevent the takeover. */
 export function takeoverRefusal(
@@ -20,10 +22,10 @@ export function takeoverRefusal(
   }
   if (state.files !== undefined || state.required.length > 0) {
     const data = state.files ? "saved files" : "required entries";
-    return `${data} are configured, and this host cannot know that it has the latest`;
+    return `${data} are configured, and this host cannot know that it has the latest; ${REGAIN_QUORUM}`;
   }
   if (drbdOf(jobmanager.command)) {
-    return "DRBD is configured, and only ZooKeeper can record that the other replica falls behind";
+    return `DRBD is configured, and only ZooKeeper can record that the other replica falls behind; ${REGAIN_QUORUM}`;
   }
   const isHidden = isLoopback(rest.bindAddress ?? "") && !isLoopback(host) &&
     !http.publicUrl?.includes("{");

@@ -23,8 +23,11 @@ export const HOST_DOWN: Rule = rule({
     `${
       hosts.length === 1 ? `Host ${hosts[0]} is` : `Hosts ${listedInFull(hosts)} are`
     } down or cut off`,
-  advice: () =>
-    `${CHECK_HOST}. If a host is lost for good, run \`masterd add-host NEW --replace HOST\``,
+  advice: (_, { election }) =>
+    `${CHECK_HOST}. If a host is lost for good, ` +
+    (election.kind === "unreachable"
+      ? "ZooKeeper needs a quorum before you can replace it: see docs/troubleshooting.md#replace-two-lost-hosts"
+      : "run `masterd add-host NEW --replace HOST`"),
 });
 
 /** For `causedBy`: the finding `host-down`, if it covers all of these nodes, given as `host:port` or `host`. */

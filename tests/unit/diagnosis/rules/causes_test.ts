@@ -107,6 +107,13 @@ Deno.test("A dead host does not hide a stopped master on another host", () => {
   assert.deepEqual(namesOf(diagnose(cluster({ masters }))), ["host-down", "masters-missing"]);
 });
 
+Deno.test("add-host is advised for a dead host only while ZooKeeper has a quorum", () => {
+  const masters = [LEADER, gone("b:8081", SILENT)];
+  assert.match(adviceOf("host-down", { masters }), /add-host NEW --replace HOST/);
+  const withoutQuorum = adviceOf("host-down", { masters, election: UNREACHABLE });
+  assert.match(withoutQuorum, /needs a quorum.*#replace-two-lost-hosts$/);
+});
+
 Deno.test("Only a master without failsafe mode gets advice about versions", () => {
   const advice = (code?: "unsupported") =>
     adviceOf("failsafe-off", { masters: [withoutFailsafe(code), gone("b:8081", REFUSED)] });
