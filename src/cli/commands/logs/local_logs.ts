@@ -12,6 +12,7 @@ const READ_TIMEOUT_MS = 600_000;
 const SUPERVISED_LOG = new RegExp(
   `^${SUPERVISED_IDENT}-.*[-_](\\d+)(?:\\.\\w+)?-(standalonesession|standalonejob|taskexecutor)-`,
 );
+const UNSUPERVISED_FILE = new RegExp(`^flink-(?!${SUPERVISED_IDENT}-)`);
 
 /** Which lines are read. */
 export interface Selection {
@@ -40,7 +41,9 @@ export async function readLocalLogs(
   const all = await logFiles(logDir, selection.isFlink ? FLINK_LOG_FILES : /^masterd-(.*)\.log$/);
   const tagOf = (name: string): string =>
     /\d(\.[0-9a-f]{6})-/.exec(name.replaceAll(Deno.hostname(), ""))?.[1] ?? "";
-  const files = all.filter(({ name }) => tagOf(name) === tag);
+  const own = all.filter(({ name }) => tagOf(name) === tag);
+  // Flink's own scripts write no tag, whichever configuration they use.
+  const files = own.length > 0 ? own : all.filter(({ name }) => UNSUPERVISED_FILE.test(name));
   if (files.length + units.length === 0) throw new Error(`there are no log files in ${logDir}`);
   const read = (signal: AbortSignal) =>
     Promise.all([
