@@ -365,3 +365,33 @@ for (
     },
   );
 }
+
+for (
+  const [unit, result, end, isReleased] of [
+    ["ocf@vg", "signal", "code=exited ; status=0", true],
+    ["ocf@vg", "timeout", "code=exited ; status=0", true],
+    ["ocf@vg", "signal", "code=exited ; status=1", false],
+    ["ocf@vg", "signal", "code=killed ; status=9/KILL", false],
+    ["ocf@vg", "signal", "code=(null) ; status=0/0", false],
+    ["ocf@vg", "core-dump", "code=exited ; status=0", false],
+    ["vg", "signal", "code=exited ; status=0", false],
+  ] as const
+) {
+  const verdict = isReleased ? "is no failed cleanup" : "is a failed cleanup";
+  test(`a start of ${unit} that ends by ${result} ${verdict} if after_stop has ${end}`, {
+    [`${unit}.service`]: RESOURCE,
+  }, async (host) => {
+    await host.lead();
+    const { file, state } = host.unit(unit);
+    Object.assign(state, { ActiveState: "failed", Result: result });
+    state.InactiveExitTimestampMonotonic = state.ActiveEnterTimestampMonotonic + 1;
+    // The second one is what a daemon-reload leaves.
+    for (const shown of [end, "code=(null) ; status=0/0"]) {
+      file.ExecStopPost = stopAction(shown).replace("/bin/undo a; b", "ocf-run after_stop vg")
+        .replace("ignore_errors=no", "ignore_errors=yes");
+      assert.equal(await host.crash() === undefined, isReleased);
+    }
+    state.InactiveExitTimestampMonotonic++;
+    assert.match(`${await host.crash()}`, /the start of .* was interrupted/);
+  });
+}

@@ -153,7 +153,8 @@ ocf_hanging_starts() {
   hang_start_on_host2
   crash_master 2
   group_moves_to 1 'crash during a start'
-  [[ -z "${FENCED:-}" ]] || { was_power_cycled 2 && on 2 'systemctl is-system-running --wait >/dev/null; systemctl stop import.path'; return; }
+  # The runner has undone the start, so there is no reason to fence.
+  [[ -z "${FENCED:-}" ]] || orders_are ''
   on 2 '! ls /var/lib/ocf-run/* 2>/dev/null && systemctl reset-failed ocf@worker'
 }
 
