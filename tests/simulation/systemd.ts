@@ -1,7 +1,9 @@
 /** A stand-in for systemd and the kernel of one host, in virtual time. It obeys the real drop-in files and gates. */
 import { existsSync } from "node:fs";
+import { basename } from "node:path";
 import { abortable } from "../../src/base/async/abortable.ts";
 import { delay } from "../../src/base/async/delay.ts";
+import { PRINT_UNIT_FILES } from "../../src/supervisor/units/dependencies.ts";
 import type { DiskReleaseOptions } from "../../src/supervisor/units/disk_release.ts";
 import { dropInPath, protectionText, RUN_DIRECTORY } from "../../src/supervisor/units/drop_in.ts";
 import type { Member } from "../../src/supervisor/units/members.ts";
@@ -457,11 +459,14 @@ export class Systemd implements UnitSystem {
   async #answer(argv: readonly string[]): Promise<string> {
     const [program, verb, option = ""] = argv;
     if (program === "journalctl") return "";
+    if (option === PRINT_UNIT_FILES) {
+      return this.#show(this.unit(basename(argv[3]!)), ["What", "Options"], false);
+    }
     if (program === "sh") return this.findDisk(argv.at(-1))?.paths.join("\n") ?? "";
     if (program === "bash") return this.#facts();
     const units = argv.slice(argv.indexOf("--") + 1).flatMap((name) => this.#matching(name));
-    if (verb === "show" || verb === "cat") {
-      const names = verb === "cat" ? ["What", "Options"] : option.split(/[=,]/).slice(1);
+    if (verb === "show") {
+      const names = option.split(/[=,]/).slice(1);
       return units.map((unit) => this.#show(unit, names, argv.includes("--value"))).join("\n");
     }
     if (verb !== "start" && !(verb === "stop" && option === "--job-mode=ignore-dependencies")) {

@@ -42,7 +42,7 @@ const STARTED_BY = ["RequiredBy", "WantedBy", "BoundBy", "UpheldBy"];
 const PROPERTIES = [
   ...PULLED_IN,
   ...STARTED_BY,
-  "Names,Accept,ActiveState,FragmentPath,Transient,What,Options,Type",
+  "Names,Accept,ActiveState,FragmentPath,DropInPaths,Transient,What,Options,Type",
 ].join();
 /** Each boot that starts a master has these. To know that saves questions about hundreds of units. */
 const ALWAYS_BOOTED = [
@@ -52,6 +52,9 @@ const ALWAYS_BOOTED = [
   "basic.target",
   "multi-user.target",
 ];
+/** `systemctl cat` would fail if a drop-in file has been deleted since the last daemon-reload. */
+export const PRINT_UNIT_FILES =
+  'cat -- "$0" && for file; do echo; [ ! -e "$file" ] || cat -- "$file" || exit; done';
 
 /** Remembers the answers of systemd, so each survey needs a new one. */
 export class Dependencies {
@@ -187,10 +190,9 @@ export async function readMountFile(
   { run, signal }: { run: Run; signal: AbortSignal },
 ): Promise<UnitProperties> {
   if (!hasUnitFile(unit)) return {};
-  return Object.assign(
-    {},
-    ...parseUnitProperties(await run(["systemctl", "cat", "--", unit.Id!], signal)),
-  );
+  const files = [unit.FragmentPath!, ...namedUnits(unit.DropInPaths)];
+  const text = await run(["sh", "-c", PRINT_UNIT_FILES, ...files], signal);
+  return Object.assign({}, ...parseUnitProperties(text));
 }
 
 function hasUnitFile({ FragmentPath, Transient }: UnitProperties): boolean {

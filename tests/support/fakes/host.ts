@@ -2,6 +2,7 @@
 import { HostResource } from "../../../src/supervisor/drbd/resource.ts";
 import type { ReplicaState } from "../../../src/supervisor/drbd/rule.ts";
 import { HOST } from "../../../src/supervisor/guard/guard_system.ts";
+import { PRINT_UNIT_FILES } from "../../../src/supervisor/units/dependencies.ts";
 import { Gates } from "../../../src/supervisor/units/gate.ts";
 import { memberOf } from "../../../src/supervisor/units/members.ts";
 import { LINUX, type UnitSystem } from "../../../src/supervisor/units/system.ts";
@@ -66,7 +67,8 @@ export class FakeHost implements Disposable {
     };
   }
 
-  #answer([program, verb]: readonly string[]): string {
+  #answer([program, verb, script]: readonly string[]): string {
+    if (script === PRINT_UNIT_FILES) return `What=${MOUNT.device}\nOptions=noauto`;
     if (program !== "systemctl") throw new Error(`This host has no ${program}`);
     if (verb === "start" || verb === "stop") {
       this.events.push(verb);
