@@ -42,7 +42,9 @@ masters_run() { # PROGRAM
 
 upgrade_to_new() { # NEXT_LEADER
   moves_within "${SWITCHOVER_MS}" "$1" run '~/new/masterd upgrade ~/new/masterd'
-  run ./masterd install-units
+  # If this version has other daemon units, their installation includes a rolling restart.
+  run "./masterd install-units; ./masterd switchover --to host$1:8081"
+  moves_to "$1"
   masters_run '~/new/masterd'
 }
 
