@@ -105,6 +105,8 @@ turning_off() {
   run 1 "$(page 'rm -r conf/fence')"
   wait_for 90 says 'srv-app.mount mounts a block device.*allow-unfenced-disks' 1 ./masterd status
   run 1 "echo 'masterd.jobmanager.allow-unfenced-disks: true' >>conf/flink-conf.yaml; ./masterd apply"
+  # The masters examine their units every ten seconds.
+  wait_for 90 says 'All is well' 1 ./masterd doctor
   run 1 './masterd status --wait 240; ./masterd switchover host2:8081; ./masterd status --wait 240'
   if grep -Ei 'fenc|warning' "${OUTPUT}"; then false; fi
   on 2 '[ ! -e /opt/masterd/conf/fence/host1 ]'
