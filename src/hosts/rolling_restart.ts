@@ -188,6 +188,13 @@ export class RollingRestart {
       "The cluster is not healthy. Fix it first (masterd doctor says how; masterd start-cluster starts stopped daemons), " +
         `or use --force, which risks an outage, ${FORCE_RISKS}.`,
     );
+    if (this.#selected(masters).length === 0) return;
+    this.#rejectProblems(
+      await this.#options.cluster.unknownDisks?.() ?? [],
+      "No daemon was restarted, because two hosts would mount that disk. Run masterd stop-cluster, stop that mount " +
+        "with systemctl, and run masterd upgrade --no-restart (not with packages) and masterd start-cluster. " +
+        "If each host has its own disk there, you can use --force instead.",
+    );
   }
 
   async #checkServers(servers: readonly ServerDaemon[]): Promise<void> {

@@ -78,7 +78,7 @@ case_unfenced_upgrade() {
   on 2 rm -r old new
 }
 
-# The previous release may not know this disk, and then leaves it mounted in the switchover of the upgrade.
+# The previous release does not know this disk, and would leave it mounted in the switchover of the upgrade.
 case_upgrade_with_unlisted_disk() {
   local option=x-systemd.required-by=app.service
   install_old
@@ -88,12 +88,14 @@ case_upgrade_with_unlisted_disk() {
   on_both "sed -i '/shared/s/noauto/${option}/' /etc/fstab && systemctl daemon-reload"
   run ./masterd program restart
   wait_for 75 has_disk 1
-  run '~/new/masterd upgrade ~/new/masterd'
-  wait_for 75 is_served_by 2
-  wait_for 90 says 'app.service pulls in srv-data.mount' ./masterd doctor
+  not run '~/new/masterd upgrade ~/new/masterd'
+  said 'app.service pulls in srv-data.mount, which the version on host1:8081 would leave mounted'
+  is_served_by 1
+  run ./masterd stop-cluster
   on 1 systemctl stop srv-data.mount
-  moves_to 2
-  judge_from_now
+  run '~/new/masterd upgrade --no-restart ~/new/masterd; ./masterd start-cluster'
+  wait_for 90 says 'app.service pulls in srv-data.mount' ./masterd doctor
+  was_never_doubled
   run './masterd install-units; ./masterd deploy-cluster; ./masterd rolling-restart'
   masters_run '~/new/masterd'
   on_both "sed -i 's/${option}/noauto/' /etc/fstab && systemctl daemon-reload"
