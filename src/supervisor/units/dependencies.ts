@@ -52,9 +52,12 @@ const ALWAYS_BOOTED = [
   "basic.target",
   "multi-user.target",
 ];
-/** `systemctl cat` would fail if a drop-in file has been deleted since the last daemon-reload. */
+/**
+ * `systemctl cat` would fail if a drop-in file has been deleted since the last daemon-reload. An empty line must
+ * separate the files, even if one lacks its last line break.
+ */
 export const PRINT_UNIT_FILES =
-  'cat -- "$0" && for file; do echo; [ ! -e "$file" ] || cat -- "$file" || exit; done';
+  'cat -- "$0" && for file; do echo; echo; [ ! -e "$file" ] || cat -- "$file" || exit; done';
 
 /** Remembers the answers of systemd, so each survey needs a new one. */
 export class Dependencies {

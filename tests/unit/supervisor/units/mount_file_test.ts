@@ -10,7 +10,7 @@ Deno.test("readMountFile() skips a drop-in file that is gone, but not the unit f
   await Deno.writeTextFile(FragmentPath, "[Mount]\nWhat=/dev/old\nOptions=noauto");
   await Deno.writeTextFile(escaped, "[Mount]\nWhat=/dev/new\n");
   // systemctl quotes a path that has a backslash.
-  const unit = { FragmentPath, DropInPaths: `${directory}/gone.conf ${JSON.stringify(escaped)}` };
+  const unit = { FragmentPath, DropInPaths: `${JSON.stringify(escaped)} ${directory}/gone.conf` };
   const call = { run: outputOf, signal: new AbortController().signal };
 
   const { What, Options } = await readMountFile(unit, call);
