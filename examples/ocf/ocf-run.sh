@@ -1,5 +1,5 @@
 #!/bin/bash
-# masterd replaces this file unless you change it. Revision 1, checksum 90f65712b400.
+# masterd replaces this file unless you change it. Revision 2, checksum 70203a2aca82.
 # Runs unchanged OCF resource agents for ocf@.service, with the parameters in conf/ocf/NAME. See docs/ocf.md.
 #   ocf-run start|stop NAME    ocf-run monitor NAME...    ocf-run probe
 # masterd also calls `describe CONF_DIR NAME...` and `metadata AGENT...`, which change nothing.
@@ -128,7 +128,7 @@ write_mark() { # FILE
 }
 
 start() {
-  local file="${MASTERD_CONF_DIR:?is not set; only masterd starts a resource}/ocf/${name}" code undo
+  local file="${MASTERD_CONF_DIR:?is not set; only masterd starts a resource}/ocf/${name}" code undo is_ended=''
   is_in_unit=yes
   load_for_start "${file}" || return
   is_installed "${agent}" || fail "${OCF_ROOT}/resource.d/${agent} is not installed" || return
@@ -139,10 +139,12 @@ start() {
   fi
   write_mark "${file}" && load "${MARKS}/${name}" || return
   # If systemd ends the start, only the agent must exit, so that its work is undone below.
-  trap : TERM
-  call start && { rm -f "${GATES}/ocf@${name}.service.unprobed"; return 0; }
+  trap is_ended=yes TERM
+  call start
   code=$?
-  returned start "${code}"
+  # systemd runs no ExecStop= after a start that it has ended, even if the agent has still succeeded.
+  [[ "${code}" != 0 || -n "${is_ended}" ]] || { rm -f "${GATES}/ocf@${name}.service.unprobed"; return 0; }
+  if ((code == 0)); then fail 'systemd has ended the start'; else returned start "${code}"; fi
   stop_agent
   undo=$?
   end_leftovers
@@ -277,8 +279,8 @@ stop() {
   return "${code}"
 }
 
-# systemd runs no ExecStop= after a start that was killed.
-after_stop() { [[ "${SERVICE_RESULT:-}" != @(signal|timeout|oom-kill) || ! -e "${MARKS}/${name}" ]] || stop; }
+# systemd runs no ExecStop= after a start that was killed, or that was told to end just as it succeeded.
+after_stop() { [[ "${SERVICE_RESULT:-}" != @(signal|timeout|oom-kill|success) || ! -e "${MARKS}/${name}" ]] || stop; }
 
 # The status of masterd shows the output of a health check, so that of the agent goes to the journal.
 monitor() {

@@ -188,6 +188,29 @@ Deno.test("ocf-run ends a late start, and tries to undo it", () => {
   assert.equal(result, existsSync(host.mark("one")) ? "SIGKILL" : 1);
 });
 
+Deno.test("ocf-run undoes a start that succeeds after systemd has ended it", async () => {
+  for (const [stop, result] of [["exit 0", 1], ["exit 1", "SIGKILL"]] as const) {
+    using host = new Host();
+    host.define("one", `start=touch began; until [ -e ended ]; do sleep 0.1; done\nstop=${stop}`);
+    const child = host.command([WRAPPER, "start", "one"]).spawn();
+    await until(() => existsSync(`${host.root}/began`), Boolean);
+    child.kill("SIGTERM");
+    Deno.writeTextFileSync(`${host.root}/ended`, "");
+    const { code, signal } = await child.status;
+    assert.deepEqual([signal ?? code, host.calls()], [result, ["start one", "stop one"]]);
+    assert.equal(existsSync(host.mark("one")), result === "SIGKILL");
+  }
+});
+
+Deno.test("ocf-run stops a resource that systemd has ended without ExecStop=", () => {
+  using host = new Host();
+  host.define("one");
+  host.run("start one");
+  host.run("after_stop one", { SERVICE_RESULT: "success" });
+  host.run("after_stop one", { SERVICE_RESULT: "success" });
+  assert.deepEqual(host.calls(), ["start one", "stop one"]);
+});
+
 Deno.test("ocf-run keeps the mark after a failed stop, and stops after a start that was killed", () => {
   using host = new Host();
   host.define("one", "stop=test -e repaired");

@@ -107,6 +107,26 @@ case_ocf_leftover() {
   on 2 "! pgrep -xf 'sleep 3600' && ! systemctl --quiet is-failed ocf@parent"
 }
 
+# The agent outlasts the SIGTERM of systemd, and then reports success. Its work is a file, which no kill reaches.
+case_ocf_late_success() {
+  on_both 'install -D /dev/stdin /usr/lib/ocf/resource.d/test/Late <<"END"
+#!/bin/sh
+case $1 in
+  start) trap "rm -f /test/slow" TERM; touch /test/work; while [ -e /test/slow ]; do sleep 0.1; done; exit 0 ;;
+  stop) rm -f /test/work ;;
+  monitor) [ -e /test/work ] || exit 7 ;;
+  *) exec /usr/lib/ocf/resource.d/heartbeat/Dummy "$1" ;;
+esac
+END'
+  ocf_cluster "$(resource_file late agent=ocf:test:Late)" --unit ocf@late
+  on 2 touch /test/slow
+  on 1 systemd-run --quiet --collect --working-directory /opt/masterd /opt/masterd/masterd switchover
+  wait_for 60 has_test_file 2 work
+  run ./masterd switchover --to host1:8081
+  has_test_file 1 work
+  not has_test_file 2 work
+}
+
 # systemd-oomd reports its kills by this attribute, which has the same effect as the kernel's report.
 kill_for_memory() { # N CGROUP
   local group="${cgroups}/$1/system.slice/$2" pids
