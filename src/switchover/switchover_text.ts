@@ -7,6 +7,7 @@ import { isOldLeader, type SwitchoverRefusal } from "../election/switchover/plan
 import type { PlannedSwitchover } from "./planned_switchover.ts";
 import { FORCE_RISKS } from "../base/text/force_risks.ts";
 import { programWords } from "../supervisor/program_words.ts";
+import { withoutUndoAdvice } from "../supervisor/units/undo_advice.ts";
 
 /** The result of a switchover on one line. */
 export function switchoverText(result: PlannedSwitchover, timeoutMs: number): string {
@@ -34,7 +35,7 @@ export function switchoverText(result: PlannedSwitchover, timeoutMs: number): st
         return `${result.plan.from.participant} has cancelled the switchover and restarts its ${
           programWords(result.hasUnits).name
         }: ` +
-          `${result.hold.problem}; ${consequence(result)}. ` +
+          `${withoutUndoAdvice(result.hold.problem)}; ${consequence(result)}. ` +
           `Fix this first, or hand over anyway with \`masterd switchover --force\`, which risks ${FORCE_RISKS}`;
       }
       if (result.awaited) {

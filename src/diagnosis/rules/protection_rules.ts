@@ -7,6 +7,7 @@ import { isCutOff } from "./unreachable_masters.ts";
 import { movingCommand } from "./remedies.ts";
 import { runsUnits } from "./command.ts";
 import { programWords } from "../../supervisor/program_words.ts";
+import { withoutUndoAdvice } from "../../supervisor/units/undo_advice.ts";
 
 /** Whether the command could be active on two hosts. */
 export const PROTECTION_RULES: readonly Rule[] = [
@@ -71,7 +72,7 @@ export const PROTECTION_RULES: readonly Rule[] = [
     name: "resources-kept",
     severity: "warning",
     isTolerated: true,
-    when: (snapshot) => some(reasons(snapshot, "kept")),
+    when: (snapshot) => some(reasons(snapshot, "kept").map(withoutUndoAdvice)),
     isLong: true,
     sentence: (masters, snapshot) => {
       const { was, its } = programWords(runsUnits(snapshot));

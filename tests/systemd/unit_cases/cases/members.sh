@@ -37,7 +37,11 @@ case_failed_stop_action() {
   on 1 touch /test/volume.broken
   not run ./masterd switchover
   said 'systemctl reset-failed volume.service'
+  said 'cancelled the switchover.*the stop of volume.service has failed'
+  # The resource runs again, so undoing its work would end the service.
+  not said 'cancelled the switchover.*undo its work'
   wait_for 75 is_served_by 1
+  wait_for 30 says 'restarted without releasing.*volume.service has failed\)' ./masterd status
   on 1 rm /test/volume.broken
   run ./masterd switchover
   moves_to 2

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import type { CommandStatus } from "../../../../src/supervisor/command_status.ts";
+import { withUndoAdvice } from "../../../../src/supervisor/units/undo_advice.ts";
 import type { CheckPort } from "../../../../src/api/status.ts";
 import { clusterDocument } from "../../../../src/diagnosis/cluster_document.ts";
 import { parseMasterStatus } from "../../../../src/diagnosis/collect/master_status.ts";
@@ -55,6 +57,17 @@ Deno.test("the remedy at the end of a long reason reaches the operator", () => {
   const [finding] = diagnose(cluster(withStandby({ status })));
   assert.ok(finding!.sentence.includes(unfinished));
   assert.doesNotMatch(finding!.sentence + finding!.advice, /hook|command/);
+});
+
+Deno.test("nobody is told to undo the work of a resource that the leader has started again", () => {
+  const reason = withUndoAdvice("the stop of ocf@a.service has failed", "ocf@a.service");
+  const sentenceFor = (command: CommandStatus): string =>
+    diagnose(cluster(withStandby({ status: reports({ units, command }).status })))[0]!.sentence;
+  assert.match(sentenceFor({ kind: "idle", unfinished: reason }), /undo its work/);
+  assert.match(
+    sentenceFor({ kind: "idle", kept: `${reason}; srv.mount is busy` }),
+    /\(the stop of ocf@a.service has failed; srv.mount is busy\)$/,
+  );
 });
 
 Deno.test("an error that all hosts share is stated once, with the journal of the unit", () => {
