@@ -34,19 +34,21 @@ set_up() {
   run ./masterd install-units --as-root
 }
 
-is_unmounted() { on 1 "! mountpoint -q /var/www"; }
+# The master mounts it again when it leads, so only the loss of a file shows the unmount.
+was_unmounted() { on 1 "! test -e /var/www/mark"; }
 
 stop_with_busy_mount() {
   local output code=0
   run "./masterd status --wait=120; ./masterd switchover --to host1:8081"
-  on 1 "systemd-run --unit busy sh -c 'cd /var/www && exec sleep infinity'"
+  on 1 "touch /var/www/mark && systemd-run --unit busy sh -c 'cd /var/www && exec sleep infinity'"
   output="$(run ./masterd stop-cluster 2>&1 || exit)" || code=$?
   [[ ${code} == 71 && ${output} == *"on host1 has stopped, but its after-stop hook"* ]]
-  # In maintenance, the master cannot lead and mount it again.
-  run "./masterd start-zookeeper-quorum; ./masterd maintenance on host1 --force"
-  on 1 "mountpoint -q /var/www && systemctl stop busy && systemctl start --all 'masterd-*-jobmanager-*'"
-  wait_for 60 is_unmounted
-  run "./masterd maintenance off host1; ./masterd start-cluster"
+  run ./masterd start-zookeeper-quorum
+  output="$(run '! ./masterd maintenance on host1 --force' 2>&1)"
+  [[ ${output} == *"it may still hold the service from an earlier term"* ]]
+  on 1 "test -e /var/www/mark && systemctl stop busy && systemctl start --all 'masterd-*-jobmanager-*'"
+  wait_for 60 was_unmounted
+  run ./masterd start-cluster
   echo "ok: a stop reports a busy mount, and the next start unmounts it"
 }
 
