@@ -25,6 +25,8 @@ export interface Definition {
   /** It asks systemd for more time whenever it needs to. */
   extendsTime?: boolean;
   failsToStart?: boolean;
+  /** What its start does after SIGTERM. By default, it dies. */
+  afterSigterm?: "succeeds" | "fails" | "continues";
   failsToStop?: boolean;
   survivesKill?: boolean;
   /** Whether processes remain after its start. By default, they do unless it is a oneshot service. */
@@ -85,6 +87,7 @@ class Unit {
   job: "start" | "stop" | "restart" | undefined;
   #clients: (() => void)[] = [];
   #next: Task | undefined;
+  #finishStart = (): void => {};
 
   constructor(readonly name: string, readonly file: Definition, readonly host: Systemd) {}
 
@@ -116,6 +119,16 @@ class Unit {
     });
   }
 
+  /** SIGTERM for its start. During a stop job, systemd skips ExecStop= even if the start succeeds. */
+  interruptStart(): void {
+    const { afterSigterm } = this.file;
+    if (this.state.ActiveState !== "activating") return;
+    if (afterSigterm === undefined) return this.#end("signal");
+    if (afterSigterm === "fails") return this.#end("exit-code");
+    if (this.job !== "start") return this.#end("success");
+    if (afterSigterm === "succeeds") this.#after(1, this.#finishStart);
+  }
+
   /** The values of a setting in its drop-in file. */
   settings(name: string): string[] {
     return parseUnitProperties(this.file.dropIn ?? "")[0]![name]?.split("\n") ?? [];
@@ -133,7 +146,7 @@ class Unit {
   #proceed(): void {
     const { job, state: { ActiveState: state } } = this;
     if (job === undefined || state === "deactivating") return;
-    if (state === "activating") return job === "start" ? undefined : this.#end("signal");
+    if (state === "activating") return job === "start" ? undefined : this.interruptStart();
     if (state === "active") return job === "start" ? this.#endJob() : this.#stop();
     const mayStart = job !== "stop" &&
       this.settings("ConditionPathExists").every((one) => this.#holds(one));
@@ -154,7 +167,7 @@ class Unit {
     });
     this.startedPid = state.InvocationID = ++host.lastPid;
     host.record("start", name);
-    this.#work(startMs, file.TimeoutStartUSec, () => {
+    this.#finishStart = () => {
       if (file.failsToStart) return this.#end("exit-code");
       if (isMount(name) && !host.findDisk(file.What)) host.fileSystem(file.What).isShutDown = false;
       if (isMount(name)) host.fileSystem(file.What).paths.add(mountPointOf(name));
@@ -166,7 +179,8 @@ class Unit {
       });
       state.MainPID = leavesProcesses && !file.RemainAfterExit ? state.InvocationID : 0;
       this.#endJob();
-    });
+    };
+    this.#work(startMs, file.TimeoutStartUSec, this.#finishStart);
   }
 
   #stop(): void {
@@ -468,6 +482,10 @@ export class Systemd implements UnitSystem {
     if (verb === "show") {
       const names = option.split(/[=,]/).slice(1);
       return units.map((unit) => this.#show(unit, names, argv.includes("--value"))).join("\n");
+    }
+    if (verb === "kill") {
+      units.forEach((unit) => unit.interruptStart());
+      return "";
     }
     if (verb !== "start" && !(verb === "stop" && option === "--job-mode=ignore-dependencies")) {
       this.world.violate(`systemd does not expect ${argv.join(" ")}`);

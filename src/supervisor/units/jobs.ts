@@ -183,8 +183,7 @@ export class UnitJobs {
       kind === "resource" &&
       (gates.has(name, "starting") || units.get(name)?.ActiveState === "activating")
     ) {
-      await abortAfter({ ms: LAST_START_MS, signal }, (signal) => this.#untilSettled(name, signal))
-        .catch(() => signal.throwIfAborted());
+      await this.#endStart(name, signal);
     }
     gates.set(name, "starting", false);
     noteLeftovers(name, this.#host);
@@ -204,6 +203,28 @@ export class UnitJobs {
       this.#logger.warn("cannot stop a unit", { unit: name, error });
       return unit;
     }
+  }
+
+  /**
+   * systemd skips the stop action after a start that a stop has interrupted, even if that start still succeeds. The
+   * resource would then look released. So the start gets the signals of a stop, but the stop only follows its end.
+   */
+  async #endStart(name: string, signal: AbortSignal): Promise<void> {
+    const { system, units } = this.#host;
+    const isStartingAfter = async (ms: number): Promise<boolean> => {
+      const settled = await abortAfter({ ms, signal }, (signal) => this.#untilSettled(name, signal))
+        .catch(() => signal.throwIfAborted());
+      return !settled && (await this.#query(name, signal))?.ActiveState === "activating";
+    };
+    if (!await isStartingAfter(LAST_START_MS)) return;
+    await system.run(["systemctl", "kill", "--", name], signal).catch(() => {});
+    if (
+      !await isStartingAfter(parseTimeSpan(units.get(name)?.TimeoutStopUSec, UNLIMITED_UNIT_MS))
+    ) {
+      return;
+    }
+    system.kill(name);
+    await isStartingAfter(EXIT.timeoutMs);
   }
 
   async #untilSettled(name: string, signal: AbortSignal): Promise<UnitProperties> {

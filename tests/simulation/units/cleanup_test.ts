@@ -139,6 +139,25 @@ test("a start that outlasts the lease is killed, and fails the cleanup", {
   assert.deepEqual(host.events, ["start vg", "killed vg"]);
 });
 
+for (
+  const [afterSigterm, events, isHeld] of [
+    ["succeeds", "start vg, stopped vg", false],
+    ["fails", "start vg", false],
+    ["continues", "start vg, killed vg", true],
+    [undefined, "start vg", true],
+  ] as const
+) {
+  test(`a stop accounts for a start that ${afterSigterm ?? "dies"} after SIGTERM`, {
+    "vg.service": { ...RESOURCE, startMs: 80_000, TimeoutStopUSec: "5s", afterSigterm },
+  }, async (host) => {
+    await host.elect();
+    await pass(1000);
+    host.command.switch.set("stopped");
+    assert.equal(await host.eventsAfter(20_000), events);
+    assert.equal(/start of vg.service was interrupted/.test(`${await host.crash()}`), isHeld);
+  });
+}
+
 test(
   "a mount in progress ends with the lease",
   { "srv.mount": { What: DISK, startMs: 9000 } },
