@@ -218,11 +218,8 @@ export class UnitJobs {
     };
     if (!await isStartingAfter(LAST_START_MS)) return;
     await system.run(["systemctl", "kill", "--", name], signal).catch(() => {});
-    if (
-      !await isStartingAfter(parseTimeSpan(units.get(name)?.TimeoutStopUSec, UNLIMITED_UNIT_MS))
-    ) {
-      return;
-    }
+    const limitMs = parseTimeSpan(units.get(name)?.TimeoutStopUSec, UNLIMITED_UNIT_MS);
+    if (!await isStartingAfter(limitMs)) return;
     system.kill(name);
     await isStartingAfter(EXIT.timeoutMs);
   }
