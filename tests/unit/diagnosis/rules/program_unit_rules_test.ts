@@ -1,5 +1,4 @@
 import assert from "node:assert/strict";
-import type { CommandStatus } from "../../../../src/supervisor/command_status.ts";
 import { withUndoAdvice } from "../../../../src/supervisor/units/undo_advice.ts";
 import type { CheckPort } from "../../../../src/api/status.ts";
 import { clusterDocument } from "../../../../src/diagnosis/cluster_document.ts";
@@ -61,7 +60,7 @@ Deno.test("the remedy at the end of a long reason reaches the operator", () => {
 
 Deno.test("nobody is told to undo the work of a resource that the leader has started again", () => {
   const reason = withUndoAdvice("the stop of ocf@a.service has failed", "ocf@a.service");
-  const sentenceFor = (command: CommandStatus): string =>
+  const sentenceFor = (command: { kind: string; unfinished?: string; kept?: string }): string =>
     diagnose(cluster(withStandby({ status: reports({ units, command }).status })))[0]!.sentence;
   assert.match(sentenceFor({ kind: "idle", unfinished: reason }), /undo its work/);
   assert.match(
