@@ -213,8 +213,12 @@ export class UnitJobs {
     const { system, units } = this.#host;
     const isStartingAfter = async (ms: number): Promise<boolean> => {
       const settled = await abortAfter({ ms, signal }, (signal) => this.#untilSettled(name, signal))
-        .catch(() => signal.throwIfAborted());
-      return !settled && (await this.#query(name, signal))?.ActiveState === "activating";
+        .catch(() => void signal.throwIfAborted());
+      // Silence says nothing about the start. `#limit()` ends this wait.
+      for (let unit = settled;; await delay(POLL_MS, { signal })) {
+        unit ??= await this.#query(name, signal);
+        if (unit) return unit.ActiveState === "activating";
+      }
     };
     if (!await isStartingAfter(LAST_START_MS)) return;
     await system.run(["systemctl", "kill", "--", name], signal).catch(() => {});

@@ -158,6 +158,17 @@ for (
   });
 }
 
+test("a stop does not take the silence of systemd for the end of a start", {
+  "vg.service": { ...RESOURCE, startMs: 80_000, afterSigterm: "succeeds" },
+}, async (host) => {
+  await host.elect();
+  await pass(1000);
+  host.command.switch.set("stopped");
+  await pass(9000);
+  host.actor.freeze(15_000);
+  assert.equal(await host.eventsAfter(25_000), "start vg, stopped vg");
+});
+
 test(
   "a mount in progress ends with the lease",
   { "srv.mount": { What: DISK, startMs: 9000 } },
