@@ -14,7 +14,9 @@ import { noteLeftovers } from "./leftovers.ts";
 import { isListed, isLocalDisk, type Member, triggersOf } from "./members.ts";
 import {
   isSettled,
+  isStarting,
   isUnitStopped,
+  killCommand,
   parseTimeSpan,
   type Run,
   STOP,
@@ -162,7 +164,7 @@ export class UnitJobs {
       ? system.isMounted(mountPointOf(name))
       : kind === "daemon" && system.hasProcesses(name);
     if (error === undefined && isShown) return undefined;
-    const unit = await this.#untilSettled(name, signal);
+    const unit = await this.#until(name, isSettled, signal);
     const { ActiveState, Result = "" } = unit;
     if (ActiveState === "active") return undefined;
     // systemd reports success for a unit whose condition has failed.
@@ -179,10 +181,7 @@ export class UnitJobs {
   async #stop(member: Member, signal: AbortSignal): Promise<UnitProperties> {
     const { name, kind, instances } = member;
     const { system, gates, units } = this.#host;
-    if (
-      kind === "resource" &&
-      (gates.has(name, "starting") || units.get(name)?.ActiveState === "activating")
-    ) {
+    if (kind === "resource" && (gates.has(name, "starting") || isStarting(units.get(name)))) {
       await this.#endStart(name, signal);
     }
     gates.set(name, "starting", false);
@@ -197,7 +196,7 @@ export class UnitJobs {
       if (
         !error && kind !== "resource" && !this.#host.isPresent(member) && monotonicNow() < timeoutAt
       ) return {};
-      const unit = await this.#untilSettled(name, signal);
+      const unit = await this.#until(name, isSettled, signal);
       if (isUnitStopped(unit)) return unit;
       if (attempt < STOP_ATTEMPTS) continue;
       this.#logger.warn("cannot stop a unit", { unit: name, error });
@@ -210,28 +209,44 @@ export class UnitJobs {
    * resource would then look released. So the start gets the signals of a stop, but the stop only follows its end.
    */
   async #endStart(name: string, signal: AbortSignal): Promise<void> {
-    const { system, units } = this.#host;
-    const isStartingAfter = async (ms: number): Promise<boolean> => {
-      const settled = await abortAfter({ ms, signal }, (signal) => this.#untilSettled(name, signal))
+    const { system, gates, units } = this.#host;
+    /** Returns the state of a start that still continues after that time. */
+    const startAfter = async (
+      ms: number,
+      hasEnded = (unit: UnitProperties): boolean => !isStarting(unit),
+    ): Promise<UnitProperties | undefined> => {
+      const ended = await abortAfter(
+        { ms, signal },
+        (signal) => this.#until(name, hasEnded, signal),
+      )
         .catch(() => void signal.throwIfAborted());
       // Silence says nothing about the start. `#limit()` ends this wait.
-      for (let unit = settled;; await delay(POLL_MS, { signal })) {
-        unit ??= await this.#query(name, signal);
-        if (unit) return unit.ActiveState === "activating";
-      }
+      const unit = ended ?? await this.#until(name, () => true, signal);
+      return isStarting(unit) ? unit : undefined;
     };
-    if (!await isStartingAfter(LAST_START_MS)) return;
-    await system.run(["systemctl", "kill", "--", name], signal).catch(() => {});
-    const limitMs = parseTimeSpan(units.get(name)?.TimeoutStopUSec, UNLIMITED_UNIT_MS);
-    if (!await isStartingAfter(limitMs)) return;
+    // A start can still be queued. In a shutdown, no unit is settled, because its stop job waits for the master.
+    const start = await startAfter(
+      LAST_START_MS,
+      (unit) => isSettled(unit) || unit.ActiveState === "active",
+    );
+    if (start === undefined) return;
+    gates.write(name, "signalled", `${start.InactiveExitTimestampMonotonic}`);
+    await system.run(killCommand(name, { ...units.get(name), ...start }), signal).catch(() => {});
+    if (!await startAfter(parseTimeSpan(units.get(name)?.TimeoutStopUSec, UNLIMITED_UNIT_MS))) {
+      return;
+    }
     system.kill(name);
-    await isStartingAfter(EXIT.timeoutMs);
+    await startAfter(EXIT.timeoutMs);
   }
 
-  async #untilSettled(name: string, signal: AbortSignal): Promise<UnitProperties> {
+  async #until(
+    name: string,
+    isReached: (unit: UnitProperties) => boolean,
+    signal: AbortSignal,
+  ): Promise<UnitProperties> {
     for (;; await delay(POLL_MS, { signal })) {
       const unit = await this.#query(name, signal);
-      if (unit && isSettled(unit)) return unit;
+      if (unit && isReached(unit)) return unit;
     }
   }
 

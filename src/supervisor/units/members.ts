@@ -72,6 +72,7 @@ const PROPERTIES = [
   "WantedBy,After,Before,TriggeredBy,Accept,LoadState,UnitFileState,Transient,RefuseManualStop",
   "FragmentPath,DropInPaths,NeedDaemonReload,Type,RemainAfterExit,ExecStartPre,ExecStart,ExecStop,ExecStopPost,EnvironmentFiles",
   "PAMName,CanReload,TimeoutStartUSec,TimeoutStopUSec,TimeoutUSec,What,Options,LazyUnmount",
+  "KillMode,KillSignal",
 ].join();
 /** An unlisted mount is followed, but never stopped, because a planned move must not remove it. */
 const STOPPED_TYPES = ["service", "scope", "target", "socket", "timer", "path"];

@@ -142,7 +142,7 @@ test("a start that outlasts the lease is killed, and fails the cleanup", {
 for (
   const [afterSigterm, events, isHeld] of [
     ["succeeds", "start vg, stopped vg", false],
-    ["fails", "start vg", false],
+    ["fails", "start vg", true],
     ["continues", "start vg, killed vg", true],
     [undefined, "start vg", true],
   ] as const
@@ -157,6 +157,16 @@ for (
     assert.equal(/start of vg.service was interrupted/.test(`${await host.crash()}`), isHeld);
   });
 }
+
+test("an OCF resource is released if the runner has undone its start after SIGTERM", {
+  "ocf@vg.service": { ...RESOURCE, startMs: 80_000, afterSigterm: "fails" },
+}, async (host) => {
+  await host.elect();
+  await pass(1000);
+  host.command.switch.set("stopped");
+  await pass(20_000);
+  assert.equal(await host.crash(), undefined);
+});
 
 test("a stop does not take the silence of systemd for the end of a start", {
   "vg.service": { ...RESOURCE, startMs: 80_000, afterSigterm: "succeeds" },

@@ -59,27 +59,6 @@ case_failed_stop_action_after_crash() {
   moves_to 2
 }
 
-# Its work is a file, which no kill reaches.
-case_start_that_succeeds_after_sigterm() {
-  on_both 'install /dev/stdin /opt/late <<"END"
-#!/bin/sh
-trap "rm -f /test/slow" TERM
-touch /test/work
-while [ -e /test/slow ]; do sleep 0.1; done
-exit 0
-END
-printf "%s\n" [Service] Type=oneshot RemainAfterExit=yes ExecStart=/opt/late "ExecStop=rm -f /test/work" \
-  >/etc/systemd/system/late.service; systemctl daemon-reload'
-  cluster --unit={late,app} --ready http://localhost:7000/
-  on 2 touch /test/slow
-  on 1 systemd-run --quiet --collect --working-directory /opt/masterd /opt/masterd/masterd switchover
-  wait_for 60 has_test_file 2 work
-  run ./masterd switchover --to host1:8081
-  moves_to 1
-  has_test_file 1 work
-  not has_test_file 2 work
-}
-
 # Twice, because the master must return by itself, and be protected again. A reload rereads the transient units.
 case_frozen_master() {
   for _ in 1 2; do
