@@ -35,6 +35,7 @@ export const SETUPS: Readonly<Record<string, readonly string[]>> = {
   "other units, or `--after-stop`": closedAndOpen(MOUNT, `${COMMAND} --after-stop true`),
   "`--unit ocf@NAME`, also with `--fence`": closedAndOpen(OCF, `${OCF} ${FENCE}`),
   "`--fence` with units": closedAndOpen(`${FENCE} ${MOUNT}`, `${FENCE} ${PLAIN_UNIT}`),
+  "`--fence` and `--watchdog` with a command": closed(`${FENCE} --watchdog ${COMMAND}`),
   "`--fence` and `--watchdog` with units": closedAndOpen(`${FENCE} --watchdog ${MOUNT}`),
   "`--fence` and `--watchdog` with `--drbd` as in its guide": closed(`${FENCE} ${DRBD_GUIDE}`),
   "`--watchdog` with a command": closedAndOpen(`--watchdog ${COMMAND}`),
