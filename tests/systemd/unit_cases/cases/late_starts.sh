@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2016
 # The leadership moves while a unit with a stop action still starts. Its work is a file, which no kill reaches.
 
 # Leaves host2 in a start that lasts until /test/slow is removed. Each step handles SIGTERM in its own way.
