@@ -192,7 +192,7 @@ need_unit_cases() {
   local layers=(e2fsprogs)
   if has_cases_of databases; then layers+=(mariadb-server redis-server); fi
   if has_cases_of ocf ocf_files ocf_stops; then layers+=(resource-agents psmisc); fi
-  if has_cases_of fencing secure_upgrade || [[ -n "${FENCED:-}" ]]; then layers+=(fence-agents) && need_controllers; fi
+  if has_cases_of fencing fenced_services secure_upgrade || [[ -n "${FENCED:-}" ]]; then layers+=(fence-agents) && need_controllers; fi
   need_hosts "${layers[@]}"
   export UNIT_CASE_LAYERS="${layers[*]}"
   if has_cases_of ocf_stops; then need_apt python3=python3; fi

@@ -66,7 +66,10 @@ case_unfenced_upgrade() {
   old_cluster
   upgrade_to_new 2
   # Like a host that replaces another one, and protects nothing yet.
-  on 1 'rm /etc/systemd/system/srv-data.mount.d/zz-masterd.conf && /opt/masterd/masterd install-units --local'
+  on 1 rm /etc/systemd/system/srv-data.mount.d/zz-masterd.conf
+  wait_for 60 says 'srv-data.mount lacks the drop-in file' ./masterd status
+  on 1 /opt/masterd/masterd install-units --local
+  is_healthy
   run './masterd deploy-cluster; ./masterd rolling-restart; ./masterd stop-cluster; ./masterd start-cluster'
   is_healthy
   allow_unfenced_disks
