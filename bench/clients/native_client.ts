@@ -1,7 +1,7 @@
 import { TestProcess } from "../../tests/support/process.ts";
 import type { OperationCounts, RoundResult } from "../workloads.ts";
 
-const PACKAGE = "zookeeper@7.2.0";
+const PACKAGE = "zookeeper@7.4.2";
 const DIRECTORY = new URL("../../.tools/bench", import.meta.url).pathname;
 const INSTALL_LIMIT_MS = 5 * 60_000;
 const ROUND_LIMIT_MS = 60_000;

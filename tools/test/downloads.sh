@@ -5,7 +5,7 @@ EXTRA="$(readlink -m .cache/interop-extra)"
 readonly EXTRA JAVA_SOURCES=tests/interop_extra/java
 readonly KERBEROS=(/usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user)
 readonly SPARK_VERSION=4.0.1 PATRONI_VERSION=4.1.5 MINIO_VERSION=v0.0.0-20260212201848-7aac2a2c5b7c MOTO_VERSION=5.2.5
-readonly NATIVE_VERSION=7.2.0 KAZOO_VERSION=2.11.0 GO_ZK_VERSION=v1.0.4 ZOOKEEPER_VERSIONS=(3.4.14 3.5.10 3.9.3)
+readonly NATIVE_VERSION=7.4.2 KAZOO_VERSION=2.11.0 GO_ZK_VERSION=v1.0.4 ZOOKEEPER_VERSIONS=(3.4.14 3.5.10 3.9.3)
 
 # The command fills `work/result`, which is then renamed, so that an interrupted download is not used.
 download() { # NAME COMMAND...
@@ -129,10 +129,12 @@ need_zookeeper_releases() {
 }
 
 build_native_client() {
+  local prefix
   need_apt node=nodejs npm=npm python3=python3 make=make g++=g++
   mkdir "${work}/result"
-  # Debian's package contains the headers of Node. Other installations download them.
-  [[ ! -e /usr/include/node/node.h ]] || export npm_config_nodedir=/usr
+  # The headers must be those of the Node that runs, which may not be Debian's. If it has none, npm downloads them.
+  prefix="$(node --print 'path.resolve(process.execPath, "../..")')"
+  [[ ! -e "${prefix}/include/node/node.h" ]] || export npm_config_nodedir="${prefix}"
   npm install --no-audit --no-fund --loglevel=error --prefix "${work}/result" "zookeeper@${NATIVE_VERSION}"
 }
 
