@@ -101,8 +101,10 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
     isSlow: true,
     cause: async (service) => {
       await service.stop(service.ports[1]);
+      // A master that remembers its election would refuse to lead.
       await service.sh(
-        `bin/jobmanager.sh start localhost ${service.ports[1]} -D high-availability=none`,
+        `rm state/masterd-host-*.${service.ports[1]}.*
+        bin/jobmanager.sh start localhost ${service.ports[1]} -D high-availability=none`,
       );
     },
     follow: [(service) => service.stop(service.ports[1])],
