@@ -78,10 +78,12 @@ END`,
 for (const mode of ["wal", "delete"]) {
   for (const load of shortOrFull(["bursts"], ["steady", "bursts"])) {
     Deno.test(`each save of SQLite is right, and recent: ${mode}, ${load}`, async () => {
+      // On a fast disk, the bursts of a full run outgrow the default storage.
       await using cluster = await filesCluster(() =>
         `masterd.jobmanager.command: ${Deno.execPath()} run --no-config --allow-all ${BANK} ${mode} ${load}
 masterd.jobmanager.files: data/
-masterd.jobmanager.files-interval: ${shortOrFull("200 ms", "1 s")}`
+masterd.jobmanager.files-interval: ${shortOrFull("200 ms", "1 s")}
+masterd.storage.zookeeper.max-size: 128 mb`
       );
       const { a } = cluster;
       await a.start("leader");
