@@ -32,6 +32,7 @@ export class TestProcess implements AsyncDisposable {
   readonly #lines: ProcessLine[] = [];
   readonly #listeners = new Set<(line: ProcessLine) => void>();
   readonly #ended: Promise<Deno.CommandStatus>;
+  #hasExited = false;
 
   static start(program: string, options: TestProcessOptions = {}): TestProcess {
     requirePrograms(
@@ -134,7 +135,8 @@ export class TestProcess implements AsyncDisposable {
 
   /** Sends a signal; does nothing if the process has already exited. */
   signal(signal: Deno.Signal): void {
-    signalProcess(this.pid, signal);
+    // Its PID may then belong to another process, or to a thread of the test runner.
+    if (!this.#hasExited) signalProcess(this.pid, signal);
   }
 
   /** Stops the process with SIGTERM, or with SIGKILL if that takes too long. */
@@ -160,7 +162,7 @@ export class TestProcess implements AsyncDisposable {
 
   async #collect(): Promise<Deno.CommandStatus> {
     const [status] = await Promise.all([
-      this.#child.status,
+      this.#child.status.finally(() => this.#hasExited = true),
       this.#read("stdout"),
       this.#read("stderr"),
     ]);
