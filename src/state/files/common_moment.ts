@@ -9,7 +9,6 @@
  * @module
  */
 import { dirname } from "node:path";
-import { delay } from "../../base/async/delay.ts";
 import { monotonicNow } from "../../base/clock.ts";
 import { libc } from "../../os/libc.ts";
 import { MAX_BYTES } from "./archive.ts";
@@ -65,28 +64,21 @@ export async function readMoment(
 ): Promise<Moment> {
   const { disk, history, owner } = options;
   const { inPlace } = selection;
-  const examine = async (): Promise<(FileStat | undefined)[]> => {
-    const stats = await disk.each("lstat", inPlace.map((path) => [path]), options);
-    inPlace.forEach((path, index) => history.noteStat(path, stats[index]));
-    return stats;
-  };
-  const before = await examine();
-  const findChanged = (stats: readonly (FileStat | undefined)[]): string | undefined =>
-    inPlace.find((path, index) => {
-      const [first, last] = [before[index], stats[index]];
-      if (!first || !last || !isSameFile(first, last)) return true;
-      // A log that was truncated once must not have to pause. The checksums prove that it only grows.
-      const isGrowing = last.size > first.size &&
-        monotonicNow() - (history.get(path)?.provenAt ?? -Infinity) > RECENT_MS;
-      return !isGrowing && !isUnchanged(first, last);
-    });
-  await delay(tickMs(before), options);
-  // This only avoids reading in vain.
-  const early = findChanged(await examine());
-  if (early !== undefined) return { restless: early };
-
+  // A log that was truncated once must not have to pause. The checksums prove that it only grows.
+  const mayGrow = (path: string): boolean =>
+    monotonicNow() - (history.get(path)?.provenAt ?? -Infinity) > RECENT_MS;
+  const rest = { tickMs: tickMs(), growing: inPlace.filter(mayGrow) };
   const limits = { uid: owner?.uid, maxBytes: MAX_BYTES };
-  const all = await disk.call("readTogether", [inPlace[0]!, selection, limits], options);
+  const together = await disk.call(
+    "readTogether",
+    [inPlace[0]!, { ...selection, ...rest }, limits],
+    options,
+  );
+  const { before } = together;
+  inPlace.forEach((path, index) => history.noteStat(path, before[index]));
+  if ("restless" in together) return { restless: together.restless };
+
+  const all = together.readings;
   let torn: string | undefined;
   for (const { path, stat, content } of all) {
     if (!stat?.isFile || isRefused(stat, limits)) history.noteStat(path, stat);
@@ -95,8 +87,12 @@ export async function readMoment(
       if (content === undefined) torn ??= path;
     }
   }
-  const restless = torn ?? findChanged(all.map(({ statAfter }) => statAfter)) ??
-    [...history.inPlace.difference(new Set(inPlace))][0];
+  const changed = inPlace.find((path, index) => {
+    const [first, last] = [before[index], all[index]!.statAfter];
+    if (!first || !last || !isSameFile(first, last)) return true;
+    return !(last.size > first.size && mayGrow(path)) && !isUnchanged(first, last);
+  });
+  const restless = torn ?? changed ?? [...history.inPlace.difference(new Set(inPlace))][0];
   if (restless !== undefined) return { restless };
   const listed = new Set(selection.directories.map(({ path }) => path));
   return { readings: new Map(all.map((one) => [one.path, one])), listed };
@@ -107,13 +103,9 @@ export function isRefused({ uid, size }: FileStat, limits: ReadLimits): boolean 
   return uid !== (limits.uid ?? uid) || size > limits.maxBytes;
 }
 
-/** After this time, each new write changes these timestamps. They are rounded to milliseconds. */
-function tickMs(stats: readonly (FileStat | undefined)[]): number {
+/** After this time, each new write changes the timestamps. They are rounded to milliseconds. */
+function tickMs(): number {
   const resolution = new BigInt64Array(2);
   libc().clock_getres(CLOCK_REALTIME_COARSE, resolution);
-  // Some file systems store only seconds.
-  const hasOnlySeconds = stats.some((stat) =>
-    stat && [stat.changedMs, stat.modifiedMs, stat.createdMs].every((ms = 0) => ms % 1000 === 0)
-  );
-  return Math.ceil(Number(resolution[1]) / 1e6) + 1 + (hasOnlySeconds ? 1000 : 0);
+  return Math.ceil(Number(resolution[1]) / 1e6) + 1;
 }

@@ -182,7 +182,7 @@ export class Disks implements Disposable {
  * The file contents among arguments or results that move to the other thread, because a message would copy them twice.
  * So each large `content` needs a buffer of its own, which its sender loses. The thread receives the text of this function.
  */
-function largeBuffers(values: readonly unknown[]): ArrayBuffer[] {
+export function largeBuffers(values: readonly unknown[]): ArrayBuffer[] {
   const buffers: ArrayBuffer[] = [];
   const add = (value: unknown): void => {
     if (typeof value !== "object") return;
@@ -192,7 +192,8 @@ function largeBuffers(values: readonly unknown[]): ArrayBuffer[] {
     }
   };
   for (const value of values) {
-    if (Array.isArray(value)) value.forEach(add);
+    const list = (value as { readings?: unknown } | undefined)?.readings ?? value;
+    if (Array.isArray(list)) list.forEach(add);
     else add(value);
   }
   return buffers;

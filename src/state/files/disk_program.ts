@@ -58,6 +58,22 @@ export interface Selection {
   directories: { path: string; names: string[] }[];
 }
 
+/** What `readTogether()` waits for. */
+export interface Rest {
+  /** Of the kernel's clock for timestamps. */
+  tickMs: number;
+  /** The files in place that may become longer meanwhile. */
+  growing: string[];
+}
+
+/** `before` has the files in place at the beginning of the last tick for which `readTogether()` has waited. */
+export type Together =
+  & { before: (FileStat | undefined)[] }
+  & ({ readings: Reading[] } | { restless: string });
+
+/** Memory for the contents of large files, by path. */
+type Rooms = Map<string, Uint8Array<ArrayBuffer>>;
+
 /** A result of `readStable()`. A missing file has only its path. */
 export interface Reading {
   path: string;
@@ -77,6 +93,7 @@ export type DiskReply =
  */
 export class DiskProgram {
   readonly #block = new Uint8Array(65_536);
+  readonly #neverChanged = new Int32Array(new SharedArrayBuffer(4));
   readonly #native: NativeProgram;
   /** The unused rest of the buffer that the small contents of this request share. */
   #pool: Uint8Array<ArrayBuffer> | undefined;
@@ -183,10 +200,14 @@ export class DiskProgram {
     }
   }
 
-  /** Omits the content if the file has another owner, is too large, or is being overwritten. */
+  /**
+   * Omits the content if the file has another owner, is too large, or is being overwritten. A caller that provides
+   * `room` for the content must find out the last itself.
+   */
   readStable(
     path: string,
-    { uid, maxBytes }: { uid?: number; maxBytes: number },
+    { uid, maxBytes }: ReadLimits,
+    room?: Uint8Array,
   ): { stat: FileStat; content?: Uint8Array } | undefined {
     const file = this.#ifExists(() => Deno.openSync(path));
     if (file === undefined) return undefined;
@@ -194,9 +215,11 @@ export class DiskProgram {
       // Checked on the open file, because its path may have become a link since the scan.
       const stat = this.#statOf(file.statSync());
       if (uid !== undefined && stat.uid !== uid || stat.size > maxBytes) return { stat };
+      const content = room && room.length >= stat.size
+        ? room.subarray(0, stat.size)
+        : this.#allocate(stat.size);
       // Timestamps are too coarse to show a write during the read.
-      const content = this.#allocate(stat.size);
-      return this.#fill(file, content) && this.#startsWith(file, content)
+      return this.#fill(file, content) && (room !== undefined || this.#startsWith(file, content))
         ? { stat, content }
         : { stat };
     } finally {
@@ -219,23 +242,30 @@ export class DiskProgram {
   }
 
   /**
-   * Reads the files in place and then the others, in that order, and omits the content of a file in place that differs
-   * afterwards. This is one call, because it must fit between two writes of the program. See common_moment.ts.
+   * Waits until the files in place rest, reads them and then the others, and omits the content of a file in place that
+   * differs afterwards. This must fit between two writes of the program, and on a busy host each message between the
+   * threads waits for a core. So it is one call. See common_moment.ts.
    */
-  readTogether(_: string, selection: Selection, limits: ReadLimits): Reading[] {
-    const read = (path: string): Reading => {
+  readTogether(_: string, selection: Selection & Rest, limits: ReadLimits): Together {
+    const { before, restless, rooms } = this.#awaitRest(selection, limits);
+    if (restless !== undefined) {
+      // An idle thread collects no garbage.
+      for (const room of rooms?.values() ?? []) room.buffer.transfer(0);
+      return { before, restless };
+    }
+    const read = (path: string, room?: Uint8Array): Reading => {
       const examined = this.examine(path);
       if (!examined?.isFile) return { path, stat: examined };
-      const { stat, content } = this.readStable(path, limits) ?? {};
+      const { stat, content } = this.readStable(path, limits, room) ?? {};
       return { path, content, stat: stat && { ...examined, ...stat } };
     };
-    const inPlace = selection.inPlace.map(read);
+    const inPlace = selection.inPlace.map((path) => read(path, rooms?.get(path)));
     const added = selection.directories.flatMap(({ path, names }) =>
       [...new Set(this.examine(path)?.names).difference(new Set(names))].map((name) =>
         `${path}/${name}`
       )
     );
-    const others = [...selection.others, ...added].map(read);
+    const others = [...selection.others, ...added].map((path) => read(path));
     // Few bytes can be equal again by chance, and cost little to compare more often.
     const cost = inPlace.reduce((sum, { content }) => sum + 16_384 + (content?.length ?? 0), 0);
     for (let rounds = Math.min(16, 2 ** 20 / cost); rounds > 0; rounds--) {
@@ -248,7 +278,8 @@ export class DiskProgram {
         }
       }
     }
-    return [...inPlace.map((one) => ({ ...one, statAfter: this.lstat(one.path) })), ...others];
+    const compared = inPlace.map((one) => ({ ...one, statAfter: this.lstat(one.path) }));
+    return { before, readings: [...compared, ...others] };
   }
 
   /** Undefined if the file still has this stamp. */
@@ -381,6 +412,45 @@ export class DiskProgram {
     return outcome === "unsupported" ? "acl-unsupported" : undefined;
   }
 
+  /** Waits for a tick without a write, for about 100 ms. Only the caller's later comparison proves anything. */
+  #awaitRest(
+    { inPlace, growing, tickMs }: Selection & Rest,
+    { maxBytes }: ReadLimits,
+  ): { before: Together["before"]; restless?: string; rooms?: Rooms } {
+    let rooms: Rooms | undefined;
+    for (let waitedMs = 0;;) {
+      const before = inPlace.map((path) => this.lstat(path));
+      const findWritten = (): string | undefined =>
+        inPlace.find((path, index) => {
+          const [first, last] = [before[index], this.lstat(path)];
+          if (!first || !last) return true;
+          return last.size > first.size
+            ? !growing.includes(path)
+            : last.size < first.size || last.modifiedMs !== first.modifiedMs;
+        });
+      // Some file systems store only seconds.
+      const hasOnlySeconds = before.some((stat) =>
+        stat &&
+        [stat.changedMs, stat.modifiedMs, stat.createdMs].every((ms = 0) => ms % 1000 === 0)
+      );
+      const waitMs = tickMs + (hasOnlySeconds ? 1000 : 0);
+      Atomics.wait(this.#neverChanged, 0, 0, waitMs);
+      let restless = findWritten();
+      if (restless === undefined && rooms === undefined) {
+        // The first write to new memory takes several times longer than the read, so it precedes a later rest.
+        rooms = new Map(inPlace.flatMap((path, index) => {
+          const { size } = before[index]!;
+          const slack = this.#block.length;
+          return size > slack && size <= maxBytes
+            ? [[path, new Uint8Array(size + slack).fill(0)]]
+            : [];
+        }));
+        restless = findWritten();
+      }
+      if (restless === undefined || (waitedMs += waitMs) >= 100) return { before, restless, rooms };
+    }
+  }
+
   #parentOf(path: string): string {
     return path.replace(/\/[^/]*$/, "") || "/";
   }
@@ -389,11 +459,11 @@ export class DiskProgram {
     Deno.renameSync(path, `${path}.${crypto.randomUUID().slice(0, 8)}`);
   }
 
-  /** A buffer costs both threads more than a few bytes in it. The result is aligned for `#startsWith()`. */
+  /** A buffer costs both threads more than a few bytes in it. */
   #allocate(length: number): Uint8Array<ArrayBuffer> {
     if (length > 1024) return new Uint8Array(length);
     const pool = this.#pool && this.#pool.length >= length ? this.#pool : new Uint8Array(8192);
-    this.#pool = pool.subarray(length + 3 & ~3);
+    this.#pool = pool.subarray(length);
     return pool.subarray(0, length);
   }
 
@@ -412,13 +482,7 @@ export class DiskProgram {
     for (let start = 0; start < content.length; start += this.#block.length) {
       const block = this.#block.subarray(0, content.length - start);
       if (!this.#fill(file, block)) return false;
-      const words = block.length >> 2;
-      const one = new Int32Array(block.buffer, 0, words);
-      const other = new Int32Array(content.buffer, content.byteOffset + start, words);
-      for (let at = 0; at < words; at++) if (one[at] !== other[at]) return false;
-      for (let at = 4 * words; at < block.length; at++) {
-        if (block[at] !== content[start + at]) return false;
-      }
+      if (!this.#native.startsWith(content.subarray(start), block)) return false;
     }
     return true;
   }

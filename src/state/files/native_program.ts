@@ -72,6 +72,7 @@ export class NativeProgram {
       lremovexattr: { parameters: ["buffer", "buffer"], result: "i32" },
       lsetxattr: { parameters: ["buffer", "buffer", "buffer", "usize", "i32"], result: "i32" },
       lutimes: { parameters: ["buffer", "buffer"], result: "i32" },
+      memcmp: { parameters: ["buffer", "buffer", "usize"], result: "i32" },
       open: { parameters: ["buffer", "i32"], result: "i32" },
       pread: { parameters: ["i32", "buffer", "usize", "i64"], result: "i32" },
       readlink: { parameters: ["buffer", "buffer", "usize"], result: "i32" },
@@ -90,6 +91,11 @@ export class NativeProgram {
 
   get #libc(): ReturnType<typeof NativeProgram.load> {
     return NativeProgram.#library ??= NativeProgram.load();
+  }
+
+  startsWith(bytes: Uint8Array, start: Uint8Array): boolean {
+    return start.length <= bytes.length &&
+      this.#libc.memcmp(bytes, start, BigInt(start.length)) === 0;
   }
 
   /** The names in a directory; none if it is missing. One that is not UTF-8 is `invalid`, with U+FFFD for its bytes. */

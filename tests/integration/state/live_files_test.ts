@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { MANIFEST_ENTRY } from "../../../src/state/files/archive.ts";
 import { readLastSave } from "../../../src/state/files/last_save.ts";
-import type { DiskCall } from "../../../src/state/files/disk_program.ts";
+import type { DiskCall, Selection } from "../../../src/state/files/disk_program.ts";
 import { setAcl } from "../../support/file_attributes.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
@@ -14,7 +14,15 @@ type Hosts = Awaited<ReturnType<typeof createHosts>>;
 function beforeCalls({ disks: { data } }: Hosts, act: (call: DiskCall, path: string) => unknown) {
   const each = data.each.bind(data);
   data.each = async (call, all, options) => {
-    if (call === "readTogether") await act(call, all[0]![0]);
+    if (call === "readTogether") {
+      // The thread takes the timestamps and reads in one call. With earlier timestamps, `act` is between the two.
+      const { inPlace } = all[0]![1] as Selection;
+      const before = await each("lstat", inPlace.map((path) => [path]), options);
+      await act(call, all[0]![0]);
+      const results = await each(call, all, options);
+      Object.assign(results[0]!, { before });
+      return results;
+    }
     if (call !== "readAgain") return await each(call, all, options);
     const results = [];
     for (const args of all) {
