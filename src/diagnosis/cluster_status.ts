@@ -28,9 +28,9 @@ const OPERATOR_MS = 5000;
 /** Collects the status, a second time if leadership may have changed meanwhile. */
 export async function collectStatus(
   cluster: SnapshotSource,
-  { signal }: { signal: AbortSignal },
+  { isPatient, signal }: { isPatient?: boolean; signal: AbortSignal },
 ): Promise<ClusterStatus> {
-  const options = { limitMs: LIMIT_MS, signal };
+  const options = { limitMs: LIMIT_MS, isPatient, signal };
   const first = statusOf(await cluster.collect(options));
   if (!first.mayBeTransient || hasLostQuorum(first.snapshot)) return first;
   await delay(SECOND_TRY_MS, { signal });

@@ -111,10 +111,8 @@ Deno.test({
           "grep -qm 1 'Step .*: Wait until' <&3 && kill -KILL $!",
       );
       const command = /masterd add-host host4 --replace host1/;
-      assert.match(
-        await run("./masterd doctor --json | grep -A 9 replacement-incomplete"),
-        command,
-      );
+      const report = await run("./masterd doctor --json || true");
+      assert.match(/replacement-incomplete(.*\n){1,10}/.exec(report)?.[0] ?? "", command, report);
       assert.match(await run("! ./masterd apply"), command);
       await add("host4 --replace host1", { isKilled: false });
       assert.match(await run("./masterd add-host host4 --replace host1"), /Nothing to do/);

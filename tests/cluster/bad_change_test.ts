@@ -80,7 +80,8 @@ Deno.test({
             "doctor",
           ]
         ) {
-          assert.match(await run(`./masterd ${operation}`, 1), NGINX_SAYS, operation);
+          const report = await run(`./masterd ${operation}`, 1);
+          assert.match(report, NGINX_SAYS, `${operation}\n${report}`);
         }
         await restoreAsPrinted(await run("./masterd deploy-cluster --rollback"));
         await run("test ! -e 'conf/new file'");

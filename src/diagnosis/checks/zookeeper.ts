@@ -14,8 +14,10 @@ import type { Configuration } from "../../config/configuration.ts";
 import { clientOptions } from "../../coordination/zookeeper_access.ts";
 import { readReplacements, type Replacement } from "../../election/added_hosts.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
+import { withShortAttempts } from "../collect/election_source.ts";
 import type { Clock, Refusal, StorageCheck } from "../snapshot.ts";
 import { CLOCK_WARNING_MS } from "../rules/clock_rules.ts";
+import { failureText } from "../text.ts";
 import { checkStorage, type OpenStorage } from "./storage.ts";
 
 /** Results of the checks that `masterd doctor` makes with its own ZooKeeper session. */
@@ -28,6 +30,8 @@ export interface ZooKeeperCheck {
   clock?: Clock;
   replacements?: readonly Replacement[];
   storage?: StorageCheck;
+  /** Why the permissions, the clock and the replacements are unknown. */
+  failure?: string;
 }
 
 const CONNECT_LIMIT_MS = 5000;
@@ -45,7 +49,7 @@ export async function checkZooKeeper(
     checkStorage(configuration, { zk, openStorage, signal });
   try {
     const open = (signal: AbortSignal) =>
-      connect(zookeeper.quorum, { ...clientOptions(zookeeper), signal });
+      connect(zookeeper.quorum, { ...clientOptions(withShortAttempts(zookeeper)), signal });
     const limit = { act: "Connecting", timeoutMs: CONNECT_LIMIT_MS, signal };
     await using zk = await abandonAfter(open, limit);
     const check = (signal: AbortSignal) => checkNodes(zk, configuration, signal);
@@ -59,7 +63,7 @@ export async function checkZooKeeper(
     const storage = await storageWith(undefined);
     const isRefused = isZkError(error, "AuthFailed");
     const mismatch = isRefused && error.cause instanceof RefusedError && { mismatch: error.cause };
-    return { refusals: [], isRefused, ...mismatch, storage };
+    return { refusals: [], isRefused, ...mismatch, storage, failure: failureText(error) };
   }
 }
 

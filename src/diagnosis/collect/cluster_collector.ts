@@ -25,6 +25,7 @@ type Sources = { expected: ConfiguredCluster; election: ElectionSource; web: Web
 /** A working ZooKeeper has usually answered by then, so that the nodes are asked only once. */
 const ELECTION_HEAD_START_MS = 250;
 const WITHOUT_QUORUM_LIMIT_MS = 2500;
+const BUSY_LIMIT_MS = 10_000;
 
 /** Collects snapshots of a cluster from outside: from ZooKeeper, and from the masters over HTTP. */
 export class ClusterCollector implements AsyncDisposable {
@@ -66,7 +67,8 @@ export class ClusterCollector implements AsyncDisposable {
     ], options.signal);
     options.signal.throwIfAborted();
     if (withoutQuorum) return await this.#hidden.reveal(withoutQuorum, options.signal);
-    const seen = await this.#survey.collect(election!, this.#expected, options);
+    const first = await this.#survey.collect(election!, this.#expected, options);
+    const seen = options.isPatient ? await this.#retryIfBusy(first, options) : first;
     requireAccess(seen.masters);
     const revealed = await this.#hidden.reveal(seen, options.signal);
     return { ...revealed, failovers: await this.#askFailovers(seen, options) };
@@ -74,6 +76,15 @@ export class ClusterCollector implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#election[Symbol.asyncDispose]();
+  }
+
+  /** A server that has granted a session, or says that it serves, is reachable. It or this host is probably only busy. */
+  async #retryIfBusy(seen: ClusterSnapshot, options: CollectOptions): Promise<ClusterSnapshot> {
+    const isServed = seen.servers?.some(({ state }) => state.kind === "serving");
+    const isBusy = this.#election.isConnected || isServed && this.#election.isAwaitingAnswer;
+    if (seen.election.kind !== "unreachable" || !isBusy) return seen;
+    const election = await this.#election.read({ ...options, limitMs: BUSY_LIMIT_MS });
+    return await this.#survey.collect(election, this.#expected, options);
   }
 
   /** Undefined unless the nodes show that it is useless to wait for the election. */

@@ -27,10 +27,14 @@ export async function collectEverything(
 ): Promise<ClusterSnapshot> {
   const { collecting, signal } = options;
   const { configuration } = loaded;
-  const [snapshot, check] = await Promise.all([
+  const [snapshot, first] = await Promise.all([
     collecting,
     checkZooKeeper(configuration, options),
   ]);
+  // If the election is not seen either, a finding says why.
+  const isMissing = ({ failure }: ZooKeeperCheck): boolean =>
+    failure !== undefined && snapshot.election.kind === "seen";
+  const check = isMissing(first) ? await checkZooKeeper(configuration, options) : first;
   const isLocal = localHostTest();
   const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
   // The check of this host reports an invalid file.
@@ -46,6 +50,12 @@ export async function collectEverything(
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
     replacements: check.replacements,
+    localServerNotes: isMissing(check)
+      ? [
+        "ZooKeeper's permissions, clock and records, and the storage, were not fully checked " +
+        `(${check.failure}); run masterd doctor again`,
+      ]
+      : [],
     tickConflict,
     host,
   };
@@ -59,7 +69,7 @@ export async function collectCluster(
   await using cluster = await ClusterCollector.open(configuration, { signal });
   // The first request makes a master test its files and servers, which can take longer than it lets a request wait.
   return await poll(
-    async () => (await collectStatus(cluster, { signal })).snapshot,
+    async () => (await collectStatus(cluster, { isPatient: true, signal })).snapshot,
     (snapshot) => staleNotes(snapshot).length === 0,
     { timeoutMs: STALE_LIMIT_MS, intervalMs: STALE_INTERVAL_MS, signal },
   );

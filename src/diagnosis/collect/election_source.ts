@@ -1,6 +1,6 @@
 import { isZkError, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
-import type { Configuration } from "../../config/configuration.ts";
+import type { Configuration, ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../coordination/open.ts";
 import type { HighAvailabilityServices } from "../../coordination/services.ts";
 import { type ElectionLayout, electionLayout } from "../../election/layout.ts";
@@ -14,8 +14,15 @@ import { failureText } from "../text.ts";
 import { shortText } from "../../base/text/printable.ts";
 import { type Round, watchUntil } from "../../election/watch_loop.ts";
 
-/** Leaves time to try another server if one does not answer. */
 const MAX_CONNECT_MS = 2000;
+
+/** Leaves time to try another server if one does not answer. */
+export function withShortAttempts(zookeeper: ZooKeeperConfiguration): ZooKeeperConfiguration {
+  return {
+    ...zookeeper,
+    connectionTimeoutMs: Math.min(zookeeper.connectionTimeoutMs, MAX_CONNECT_MS),
+  };
+}
 
 /** Reads the election from ZooKeeper, or the leader from a factory module. */
 export class ElectionSource implements AsyncDisposable {
@@ -31,9 +38,8 @@ export class ElectionSource implements AsyncDisposable {
     const { highAvailability: { mode }, zookeeper } = configuration;
     const layout = electionLayout(zookeeper.namespace);
     if (mode.kind === "none") return new ElectionSource(undefined, layout);
-    const connectionTimeoutMs = Math.min(zookeeper.connectionTimeoutMs, MAX_CONNECT_MS);
     const services = await openHighAvailabilityServices(
-      { ...configuration, zookeeper: { ...zookeeper, connectionTimeoutMs } },
+      { ...configuration, zookeeper: withShortAttempts(zookeeper) },
       // Errors are part of the snapshot.
       { logger: SILENT_LOGGER, signal },
     );
@@ -47,6 +53,13 @@ export class ElectionSource implements AsyncDisposable {
 
   get isConnected(): boolean {
     return this.#services?.connection.value.kind === "connected";
+  }
+
+  /** Whether there is no session only because no server has answered in time. Waiting does not help after a refusal. */
+  get isAwaitingAnswer(): boolean {
+    const connection = this.#services?.connection.value;
+    if (connection?.kind !== "connecting") return false;
+    return connection.lastError?.includes("did not respond") ?? true;
   }
 
   /** Rejects only with the signal's reason. */

@@ -32,6 +32,8 @@ import { countWorkers, type WorkerCount } from "./worker_count.ts";
 export interface CollectOptions {
   /** How long ZooKeeper and each master may take to answer. */
   limitMs: number;
+  /** Whether ZooKeeper gets a second, longer chance if it seems busy. Monitors that call `status` have time limits. */
+  isPatient?: boolean;
   signal: AbortSignal;
 }
 

@@ -134,7 +134,7 @@ export async function takeSnapshot(
 ): Promise<ClusterSnapshot | undefined> {
   try {
     await using collector = await ClusterCollector.open(configuration, { signal });
-    return await collector.collect({ limitMs: COLLECT_LIMIT_MS, signal });
+    return await collector.collect({ limitMs: COLLECT_LIMIT_MS, isPatient: true, signal });
   } catch {
     signal.throwIfAborted();
   }

@@ -34,7 +34,8 @@ export async function doctor(context: CommandContext): Promise<number> {
       }),
       checkServers(collecting, { ...loaded, context, signal }),
     ]);
-    const localServerNotes = [...servers.localServerNotes ?? [], ...storageNotes];
+    const localServerNotes = [cluster, servers].flatMap((one) => one.localServerNotes ?? [])
+      .concat([...storageNotes]);
     const snapshot = { ...cluster, ...servers, localServerNotes };
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
