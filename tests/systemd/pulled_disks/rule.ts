@@ -77,7 +77,10 @@ Deno.test("a survey asks systemd once, until a reload adds a disk behind another
   const master = new HostUnits(listed);
   await master.survey(limit());
   master.record();
-  await sh("systemctl restart other_service; systemctl stop other_service srv-other_service.mount");
+  // The restart does not wait for the job and its mount, and systemd can fail to stop a mount that it is still making.
+  await sh(`systemctl restart other_service
+    systemctl start other_service_job
+    systemctl stop other_service srv-other_service.mount`);
   const guard = new HostUnits(listed, { ...LINUX, run });
   await guard.survey(limit());
   assert.deepEqual([calls, disksOf(guard)], [1, ["srv-other_service.mount"]]);
