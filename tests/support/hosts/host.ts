@@ -83,6 +83,9 @@ export class Host implements AsyncDisposable {
     const { limitS = RUN_LIMIT_S } = options;
     const { code, text, errors } = await output([
       ...this.#asUser,
+      // A session of its own, as after a login. Linux shares the cores among sessions (autogroups), so the commands of
+      // all hosts and tests would otherwise get together as much as one daemon.
+      ...["setsid", "--wait"],
       ...["timeout", "--kill-after=5", String(limitS)],
       ...["env", "-i", `PATH=${PATH}`, "HOME=/home", `USER=${userName}`, `LOGNAME=${userName}`],
       ...["bash", "-lc", `cd || exit\n${command}`],
