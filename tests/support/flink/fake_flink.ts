@@ -67,7 +67,10 @@ export async function fakeFlink(quorum: string, { jobManagers = 3, hasMemory = t
       env,
     });
     assert.equal((await process.ends({ limitMs: 240_000 })).code, code, process.text);
-    return process.text;
+    // The two streams arrive in any order, even within a report.
+    return ["stdout", "stderr"]
+      .flatMap((stream) => process.lines.filter(({ from }) => from === stream))
+      .map(({ text }) => text).join("\n");
   };
   return {
     home,
