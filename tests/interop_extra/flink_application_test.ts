@@ -30,11 +30,14 @@ Deno.test("masterd runs an application on three hosts", async (test) => {
   };
 
   await test.step("one that Flink's scripts have started is left alone, and can be taken over", async () => {
+    // Only a login shell has the JAVA_HOME of a Java that Flink supports.
     await cluster.run(
-      `: >${file}; bin/standalone-job.sh start -D rest.port=8081 ${job} && ssh host3 /opt/flink/bin/taskmanager.sh start`,
+      `: >${file}; bin/standalone-job.sh start -D rest.port=8081 ${job} && ssh host3 bash -l /opt/flink/bin/taskmanager.sh start`,
     );
-    await cluster.run(
-      `until ls ${cluster.shared}/checkpoints/*/chk-[2-9]*/_metadata; do sleep 1; done`,
+    await until(
+      () => cluster.run(`ls ${cluster.shared}/checkpoints/*/chk-[2-9]*/_metadata`),
+      Boolean,
+      LIMITS,
     );
     const before = allPids();
     assert.match(

@@ -80,9 +80,9 @@ Deno.test("an application on three hosts keeps its state", async (test) => {
       await interrupt(args, "^Stopping job", "KILL");
       await interrupt(args, "^Installing the new", "INT");
       await interrupt(args, "^Starting the new", "KILL");
-      // The advice of the finding job-upgrade-unfinished.
+      // The advice of the finding job-upgrade-unfinished. Only a login shell has the hosts' JAVA_HOME.
       assert.match(
-        await cluster.run("ssh host2 /opt/masterd job upgrade --flink /opt/flink"),
+        await cluster.run(`ssh host2 "bash -lc '/opt/masterd job upgrade --flink /opt/flink'"`),
         /^Continuing[^]*was upgraded/,
       );
       await assertJars(second);
