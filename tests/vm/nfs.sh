@@ -3,18 +3,22 @@
 set -euo pipefail
 # shellcheck source=tests/vm/pair.sh
 source tests/vm/pair.sh
-readonly SERVER=(-device i6300esb -drive "file=${work}/shared,format=raw,if=virtio,cache=unsafe,file.locking=off")
+# shellcheck source=tests/vm/uml.sh
+source tests/vm/uml.sh
+readonly SHARED_DISK="ubd1c=${work}/shared"
 readonly SYNCED="${work}/synced"
 client=
 
 recipe() { # NUMBER OF THE BLOCK
   awk -v block="$1" '/^```/ { marks++; next } marks == 2 * block - 1' examples/nfs/README.md |
-    sed -e "s|/dev/sdx|/dev/vdb|; s/10\.0\.0\./10.78.0./; s/--witness host3/${EMULATED}/" \
+    sed -e "s|/dev/sdx|/dev/ubdb|; s/10\.0\.0\./10.78.0./; s/--witness host3/${EMULATED}/" \
       -e "s/after-stop-timeout=.*/after-stop-timeout=${AFTER_STOP} -D masterd.jobmanager.watchdog-timeout=40s/"
 }
 
 follow_recipe() {
   local n
+  # This kernel does not load them on demand.
+  for n in 1 2; do on "${n}" "printf '%s\n' dm-mod nfsd >>/etc/modules && modprobe -a dm-mod nfsd"; done
   on 1 "set -e; $(recipe 1)" >/dev/null
   # As after the installation of the package.
   on 1 systemctl enable --now --no-reload nfs-server
@@ -47,7 +51,7 @@ partition_with_shell() {
 power_cut() {
   power_off "${leader}"
   await_takeover
-  boot "${leader}" "${SERVER[@]}"
+  boot "${leader}" "${SHARED_DISK}" >/dev/null
 }
 
 step() { # FAULT
@@ -75,8 +79,8 @@ main() {
   local n fault
   truncate -s 1G "${work}/shared"
   start_zookeeper "${TICK_S}"
-  for n in 1 2; do power_on "${n}" "${SERVER[@]}"; done
-  power_on 3
+  for n in 1 2; do power_on "${n}" "${SHARED_DISK}" >/dev/null; done
+  power_on 3 >/dev/null
   for n in 1 2 3; do await_boot "${n}"; done
   follow_recipe
   : >"${SYNCED}"
