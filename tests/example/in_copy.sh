@@ -12,7 +12,7 @@ trap 'exit 143' INT TERM
 
 ports="$(tools/deno.sh eval 'import { freePorts } from "./tests/support/ports.ts"; console.log(freePorts(5).join(" "))')"
 read -r zookeeper first second demo program <<<"${ports}"
-cp -r --parents Makefile deno.{json,lock} main.ts bin conf src third_party tools types tests/example tests/support/probes.sh "${copy}"
+cp -r --parents Makefile deno.{json,lock} main.ts bin conf src third_party tools tests/example tests/support/probes.sh "${copy}"
 cd -- "${copy}"
 sed -i -E "s/\b2181\b/${zookeeper}/; s/\b8081\b/${first}/; s/\b8082\b/${second}/; s/\b8090\b/${demo}/
   s/\b8091\b/${program}/" conf/{flink-conf.yaml,masters,zoo.cfg} tools/demo/demo.sh

@@ -44,7 +44,7 @@ class Clone implements AsyncDisposable {
     ) {
       await cp(join(repository, path), clone.path(path), { recursive: true });
     }
-    for (const path of ["main.ts", "src/a.ts", "types/a.ts", "deno.lock"]) {
+    for (const path of ["main.ts", "src/a.ts", "deno.lock"]) {
       await clone.write(path, "");
     }
     await clone.write("deno.json", JSON.stringify({ version: "1.2.3", lock: true }, undefined, 2));

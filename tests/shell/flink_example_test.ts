@@ -19,7 +19,6 @@ const COPIED = [
   "src",
   "third_party",
   "tools",
-  "types",
 ];
 const FILES = { text: "conf/masters", yaml: "conf/flink-conf.yaml", ini: "conf/zoo.cfg" };
 const DENO_DIR = Deno.env.get("DENO_DIR") ?? `${ROOT}.cache/deno`;

@@ -8,7 +8,7 @@ readonly tools
 cd -- "${tools}/.."
 export LC_ALL=C
 
-readonly SOURCES=(main.ts src types deno.json deno.lock bin conf docs examples LICENSE third_party)
+readonly SOURCES=(main.ts src deno.json deno.lock bin conf docs examples LICENSE third_party)
 
 main() {
   local commit=unknown epoch='' time=unknown modified=unknown

@@ -8,7 +8,7 @@ cd -- "$(dirname -- "$(readlink -f -- "${BASH_SOURCE[0]}")")/../.."
 # shellcheck source=tools/build/package/files.sh
 source tools/build/package/files.sh
 
-readonly SOURCES=(main.ts src types deno.json deno.lock tools third_party)
+readonly SOURCES=(main.ts src deno.json deno.lock tools third_party)
 work=
 jars=
 

@@ -1,4 +1,4 @@
-// @ts-types="../../../../types/cli_progress.d.ts"
+// @ts-types="../../../../third_party/cli_progress.d.ts"
 import cliProgress from "cli-progress";
 import { monotonicNow } from "../../../base/clock.ts";
 import type { Terminal } from "../../byte_streams.ts";

@@ -1,2 +1,0 @@
-// @ts-self-types="./std_cli_parse_args.d.ts"
-export { parseArgs } from "deno-std/cli/parse_args.js";
