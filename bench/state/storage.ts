@@ -13,6 +13,7 @@ import type { ZooKeeperKind } from "../../tests/support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../../tests/support/zookeeper_server.ts";
 import { cpuMs, residentMegabytes } from "../resource_usage.ts";
 import { median } from "../statistics.ts";
+import { printSqliteAges } from "./sqlite.ts";
 
 const MIB = 1024 * 1024;
 /** As the start scripts run Apache ZooKeeper. */
@@ -23,7 +24,10 @@ const REWRITES = 50;
 const SETTLING_MS = 6000;
 const COUNTS = [1, 100, 10_000];
 
-/** With the argument `large`, only large files. With `losses BINARY...`, only small ones, for each binary in turn. */
+/**
+ * With the argument `large`, only large files, and with `sqlite`, only a database. With `losses BINARY...`, only small
+ * files, for each binary in turn.
+ */
 export async function printStorage([only, ...binaries]: readonly string[] = []): Promise<void> {
   if (only === "losses") {
     for (const count of COUNTS) {
@@ -33,9 +37,11 @@ export async function printStorage([only, ...binaries]: readonly string[] = []):
     }
     return;
   }
+  if (only === "sqlite") return await printSqliteAges();
   for (const sizeMiB of [6, 60]) await printLargeFile(sizeMiB);
   if (only === "large") return;
   for (const count of COUNTS) await printLosses(count);
+  await printSqliteAges();
   for (const kind of ["apache", "embedded"] as const) await printLimits(kind);
 }
 

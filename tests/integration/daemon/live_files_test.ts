@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
-import { median } from "../../../bench/statistics.ts";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
@@ -34,19 +33,16 @@ async function checkSaves(
 async function untilSavedAfter(host: FilesHost, name: string): Promise<void> {
   await until(() => Deno.stat(`${host.home.homeDir}/${name}`), Boolean);
   const since = performance.now();
-  for (let askedAt = since, ageMs = Infinity; askedAt - ageMs < since; await sleep(100)) {
-    askedAt = performance.now();
-    ageMs = (await host.until(({ state }) => state?.files?.count)).state!.files!.saveAgeMs;
-    assert.ok(ageMs < 60_000, "nothing is saved");
-  }
+  await until(async () => {
+    const askedAt = performance.now();
+    return askedAt - (await host.until(({ state }) => state?.files?.count)).state!.files!.saveAgeMs;
+  }, (savedAt) => savedAt >= since);
 }
 
 Deno.test("each save of a journal, a table and an index in two paths is a state that they had", async () => {
-  await using cluster = await filesCluster(() =>
-    `masterd.jobmanager.command: perl program
+  await using cluster = await filesCluster(() => `masterd.jobmanager.command: perl program
 masterd.jobmanager.files: one/, two/
-masterd.jobmanager.files-interval: 100 ms`
-  );
+masterd.jobmanager.files-interval: 100 ms`);
   const { a } = cluster;
   await a.sh(
     `mkdir one two; head -c 4M /dev/urandom >one/m-table; echo 0 | tee one/a-journal two/z-index
@@ -77,42 +73,24 @@ END`,
 
 for (const mode of ["wal", "delete"]) {
   for (const load of shortOrFull(["bursts"], ["steady", "bursts"])) {
-    Deno.test(`each save of SQLite is right, and recent: ${mode}, ${load}`, async () => {
+    Deno.test(`each save of SQLite is right, and saves continue: ${mode}, ${load}`, async () => {
       // On a fast disk, the bursts of a full run outgrow the default storage.
-      await using cluster = await filesCluster(() =>
-        `masterd.jobmanager.command: ${Deno.execPath()} run --no-config --allow-all ${BANK} ${mode} ${load}
+      await using cluster = await filesCluster(
+        () => `masterd.jobmanager.command: ${Deno.execPath()} run --no-config --allow-all ${BANK} ${mode} ${load}
 masterd.jobmanager.files: data/
 masterd.jobmanager.files-interval: ${shortOrFull("200 ms", "1 s")}
-masterd.storage.zookeeper.max-size: 128 mb`
+masterd.storage.zookeeper.max-size: 128 mb`,
       );
       const { a } = cluster;
       await a.start("leader");
       await untilSavedAfter(a, "opened");
-      const agesMs: number[] = [];
-      const measure = async () =>
-        agesMs.push((await a.until(({ state }) => state?.files)).state!.files!.saveAgeMs);
-      const [count, since] = [shortOrFull(5, 200), performance.now()];
-      let [transfers, isDone] = [0, false];
-      await Promise.all([
-        checkSaves(a, count, (copy) => transfers = checkBank(`${copy}/data/bank.db`))
-          .finally(() => isDone = true),
-        (async () => {
-          for (; !isDone; await sleep(170)) await measure();
-        })(),
-      ]);
-      const rate = transfers / (performance.now() - since) * 1000;
-      console.log(
-        `${count} right saves, ${rate.toFixed()} transfers per second; age of the last save: ` +
-          `median ${median(agesMs)} ms, maximum ${Math.max(...agesMs)} ms`,
-      );
-      // A few saves beside other tests say little about their age.
-      if (count >= 200) assert.ok(median(agesMs) < 3000);
+      await checkSaves(a, shortOrFull(5, 200), (copy) => checkBank(`${copy}/data/bank.db`));
     });
   }
 }
 
-/** Returns the number of transfers, which must explain each balance. */
-function checkBank(path: string): number {
+/** The transfers must explain each balance. */
+function checkBank(path: string): void {
   const bank = new DatabaseSync(path);
   try {
     const value = (query: string) => Object.values(bank.prepare(query).get()!)[0];
@@ -123,18 +101,15 @@ function checkBank(path: string): number {
       SELECT source, 1 FROM transfers UNION ALL SELECT target, -1 FROM transfers
     ) GROUP BY id HAVING sum(amount) != 0)`);
     assert.equal(wrong, 0);
-    return Number(value("SELECT count(*) FROM transfers"));
   } finally {
     bank.close();
   }
 }
 
 Deno.test("the status names a restless file, and a switchover moves its latest content", async () => {
-  await using cluster = await filesCluster(() =>
-    `masterd.jobmanager.command: perl program
+  await using cluster = await filesCluster(() => `masterd.jobmanager.command: perl program
 masterd.jobmanager.files: data/
-masterd.jobmanager.files-interval: 200 ms`
-  );
+masterd.jobmanager.files-interval: 200 ms`);
   const { a, b } = cluster;
   await b.sh("echo sleep >program");
   // A busy machine would pause any program for long enough. So this one always has a lease on one of its files,
