@@ -11,8 +11,8 @@ import { run } from "./systems.ts";
 
 /** Ten minutes, so that a wait for `initLimit` fails the test, and a busy machine does not. */
 const LONG_INIT_LIMIT = "sed -i 's/^initLimit=.*/initLimit=2400/' conf/zoo.cfg";
-/** Less than the time after which the kernel gives up a connection attempt. */
-const RECOVERY = { limitMs: 60_000 };
+/** Likewise for the time after which the kernel gives up a connection attempt. */
+const MANY_SYN_RETRIES = "echo 20 >/proc/sys/net/ipv4/tcp_syn_retries";
 const START = { limitMs: 300_000, intervalMs: 1000 };
 const SERVES = "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
 
@@ -21,13 +21,14 @@ Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, a
   const cluster = await startWithOneWinner(network);
   const { hosts } = cluster;
   await cluster.whole();
+  for (const host of hosts) await host.root("sh", "-c", MANY_SYN_RETRIES);
   await muteLeaderPorts(hosts, "add");
   const attempt = await nextAttempt(hosts);
   const lost = hosts.find(({ addresses }) => attempt.endsWith(`${addresses[0]}:2888`))!;
   const others = hosts.filter((host) => host !== lost);
   async function recovers(): Promise<void> {
     await muteLeaderPorts(others, "del");
-    await serving(others, RECOVERY);
+    await serving(others);
     await cluster.leader(lost);
   }
 
@@ -68,7 +69,7 @@ async function startWithOneWinner(network: Network): Promise<InitCluster> {
   return cluster;
 }
 
-async function serving(hosts: readonly Host[], options: UntilOptions): Promise<void> {
+async function serving(hosts: readonly Host[], options?: UntilOptions): Promise<void> {
   await until(() => Promise.all(hosts.map((host) => run(host, SERVES))), Boolean, options);
 }
 

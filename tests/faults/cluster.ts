@@ -41,6 +41,8 @@ export interface ClusterOptions {
   recorder?: readonly string[];
   /** More lines for flink-conf.yaml. */
   conf?: string;
+  /** By default, it follows from the session timeout and the speed of the machine. */
+  takeoverLimitMs?: number;
 }
 
 interface ClusterParts {
@@ -127,8 +129,9 @@ export class Cluster implements AsyncDisposable {
 
   /** The maximum time until another master leads if the session has to expire. */
   get takeoverLimitMs(): number {
-    return this.options.sessionTimeoutMs + this.tickTimeMs + RESTART_DELAY_MS +
-      TAKEOVER_BASELINES * this.baselineMs;
+    return this.options.takeoverLimitMs ??
+      this.options.sessionTimeoutMs + this.tickTimeMs + RESTART_DELAY_MS +
+        TAKEOVER_BASELINES * this.baselineMs;
   }
 
   get commandLog(): CommandLog {

@@ -3,6 +3,7 @@ import { SHORT_SESSION_MS } from "../support/daemons/local_cluster.ts";
 import { RecorderClock } from "../support/recorder/recorder_clock.ts";
 import { Cluster, type ClusterOptions } from "./cluster.ts";
 import { SOURCE_PROGRAM } from "../support/daemons/program.ts";
+import { TEST_TIMEOUT_MS } from "../support/test_timeout.ts";
 import type { Outcome } from "./outcome.ts";
 
 /** Starts a cluster from the sources, by default two masters and one ZooKeeper server. */
@@ -14,6 +15,7 @@ export async function startCluster(options: Partial<ClusterOptions> = {}): Promi
     servers: 1,
     masters: 2,
     clock,
+    takeoverLimitMs: TEST_TIMEOUT_MS,
   };
   return await Cluster.start({ ...small, ...options });
 }

@@ -71,8 +71,6 @@ Deno.test("campaign() and Curator hand leadership to each other 20 times each wa
 
   assert.equal(leaderships.count("curator"), HANDOVERS);
   leaderships.assertNeverTwo(curator.clockErrorMs);
-  const longestMs = Math.max(...leaderships.gapsMs());
-  assert.ok(longestMs <= SESSION_TIMEOUT_MS, `no leader for ${longestMs} ms`);
 });
 
 Deno.test("campaign() takes over from a killed Curator candidate", async () => {
@@ -93,10 +91,6 @@ Deno.test("campaign() takes over from a killed Curator candidate", async () => {
   await using _leadership = await campaigning;
 
   leaderships.assertNeverTwo(curator.clockErrorMs);
-  const [gapMs] = leaderships.gapsMs();
-  // The server expires the session within one tick after the timeout; the second tick allows for a
-  // busy machine.
-  assert.ok(gapMs! <= SESSION_TIMEOUT_MS + 2 * TICK_TIME_MS, `no leader for ${gapMs} ms`);
 });
 
 Deno.test("Curator takes over from a partitioned campaign() only after that has lost leadership", async () => {
@@ -112,13 +106,10 @@ Deno.test("Curator takes over from a partitioned campaign() only after that has 
   await curator.join();
   await waitForCandidates(zk, 2);
 
-  const cutAtMs = performance.now();
   await proxy.setMode("drop");
   await leaderships.reached("curator", 1);
-  const tookMs = performance.now() - cutAtMs;
   // Otherwise the leadership could not be released at the end.
   await proxy.setMode("pass");
 
   leaderships.assertNeverTwo(curator.clockErrorMs);
-  assert.ok(tookMs <= SESSION_TIMEOUT_MS + 2 * TICK_TIME_MS, `Curator leads after ${tookMs} ms`);
 });

@@ -60,11 +60,6 @@ export class LeadershipLog {
     }
   }
 
-  /** Returns the times without a leader between consecutive leaderships. */
-  gapsMs(): number[] {
-    return this.#pairs().map(([before, after]) => after.fromMs - before.untilMs);
-  }
-
   #pairs(): [LoggedLeadership, LoggedLeadership][] {
     const sorted = this.#leaderships.toSorted((a, b) => a.fromMs - b.fromMs);
     return sorted.slice(1).map((after, index) => [sorted[index]!, after]);

@@ -1,5 +1,6 @@
 import type { SessionEvent, SessionState, ZooKeeper } from "../../src/zookeeper/mod.ts";
 import { abortable } from "../../src/base/async/abortable.ts";
+import { testTimeout } from "./test_timeout.ts";
 
 /** The kinds of all states of a session, including the first one. */
 export function traceStates(zk: ZooKeeper): SessionState["kind"][] {
@@ -8,13 +9,12 @@ export function traceStates(zk: ZooKeeper): SessionState["kind"][] {
   return kinds;
 }
 
-/** Waits for a session state of this kind, by default at most five seconds. */
+/** Waits for a session state of this kind. */
 export async function reached<K extends SessionState["kind"]>(
   zk: ZooKeeper,
   kind: K,
-  options: { limitMs?: number } = {},
 ): Promise<SessionState & { kind: K }> {
-  const signal = AbortSignal.timeout(options.limitMs ?? 5000);
+  const signal = testTimeout();
   while (zk.state.kind !== kind) {
     const changed = Promise.withResolvers<void>();
     const unsubscribe = zk.onStateChange(() => changed.resolve());

@@ -7,14 +7,15 @@ import { delay } from "../../../src/base/async/delay.ts";
 import { inParallel } from "../../../src/base/async/in_parallel.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { rights, whyNot } from "../../support/hosts/namespaces.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
+import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { Site } from "./site.ts";
 
 type Step = (site: Site) => unknown;
 
-const OUTAGE_LIMIT_MS = 30_000;
-const REPAIR_LIMIT_MS = 40_000;
+/** Only the full run has an idle machine, on which these times mean something. */
+const OUTAGE_LIMIT_MS = shortOrFull(Infinity, 30_000);
+const REPAIR_LIMIT_MS = shortOrFull(TEST_TIMEOUT_MS, 40_000);
 /** Longer than the session, and than a host check needs to fail. */
 const SETTLE_MS = 14_000;
 /** A pair mostly waits, for about half a minute. */

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { monotonicNow } from "../../../src/base/clock.ts";
 import { findProcesses } from "../../../src/hosts/daemons/process_table.ts";
 import { SharedConnections } from "../../../src/hosts/shared_connections.ts";
 import { pipeToShell, runShell, type ShellResult, sshSettings } from "../../../src/hosts/ssh.ts";
@@ -60,7 +59,7 @@ Deno.test("the calls of a command share one login, which ends with it", async ()
   assert.deepEqual([await host.call(), host.proxy.acceptedCount], [OK, 1]);
   assert.equal((await host.sockets()).length, 1);
   await host.shared[Symbol.asyncDispose]();
-  await until(host.sockets, (open) => open.length === 0, { limitMs: 5000 });
+  await until(host.sockets, (open) => open.length === 0);
 });
 
 Deno.test("a command that is killed leaves no connection", async () => {
@@ -69,12 +68,12 @@ Deno.test("a command that is killed leaves no connection", async () => {
   const program = `import { SharedConnections } from "${modules}/shared_connections.ts";
     import { runShell, sshSettings } from "${modules}/ssh.ts";
     const ssh = { ...sshSettings(${
-    JSON.stringify(host.options)
-  }, {}), shared: new SharedConnections() };
+      JSON.stringify(host.options)
+    }, {}), shared: new SharedConnections() };
     const { signal } = new AbortController();
     await runShell(${
-    JSON.stringify(HOST)
-  }, "echo runs; sleep 100", { ssh, signal, onLine: console.log });`;
+      JSON.stringify(HOST)
+    }, "echo runs; sleep 100", { ssh, signal, onLine: console.log });`;
   await using command = TestProcess.start(Deno.execPath(), { args: ["eval", program] });
   await until(() => command.text, (text) => text.includes("runs"));
   const [call] = (await findProcesses(["ControlMaster=auto"]))
@@ -99,7 +98,8 @@ Deno.test("calls beyond MaxSessions log in by themselves", async () => {
 });
 
 Deno.test("a host that reboots gets a new login, and a dead one takes the time of a login", async () => {
-  await using host = await openHost();
+  // A call that waited for the keep-alive of the shared connection would outlast the test.
+  await using host = await openHost({ flags: ["-o", "ServerAliveInterval=600"] });
   await host.call();
   host.proxy.cutConnections();
   assert.deepEqual([await host.call(), await host.call(), host.proxy.acceptedCount], [OK, OK, 2]);
@@ -109,10 +109,7 @@ Deno.test("a host that reboots gets a new login, and a dead one takes the time o
     ssh: sshSettings([], {}),
     signal: testTimeout(),
   });
-  const since = monotonicNow();
   assert.match((await host.call()).failure!.reason, /^connection timed out/);
-  // The keep-alive of the shared connection would take 30 s.
-  assert.ok(monotonicNow() - since < 25_000);
 });
 
 Deno.test("the sentence of a forced command is shown", async () => {

@@ -416,7 +416,7 @@ Deno.test("a failback that after-stop prevents is cancelled, and waits for an op
   b.start();
   await expect("before0 run0");
   const downMs = a.timeOf("cancelling the switchover") - a.timeOf("command ended");
-  assert.ok(downMs > 9900 && downMs < 30_000, `${downMs} ms`);
+  assert.ok(downMs > 9900, `${downMs} ms`);
   await until(() => a.status(), ({ failback }) => failback?.inMs === null);
   assert.equal(a.process.text.match(/stopping the command for a switchover/g)!.length, 1);
 

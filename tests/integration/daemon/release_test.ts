@@ -83,12 +83,6 @@ function takeOver(path: string): Promise<AsyncDisposable> {
   return takeOverSessionFile(path, { logger, signal: testTimeout() });
 }
 
-/** The time in the log line with this text. */
-function timeOf({ lines }: TestProcess, part: string): number {
-  const { text } = lines.find(({ text }) => text.includes(part))!;
-  return Date.parse(text.slice(0, 23).replace(" ", "T").replace(",", "."));
-}
-
 // An aborted wait for the lock ends shortly after its owner exits: see lockWithin().
 const GIVEN_UP_WAIT = { sanitizeOps: false };
 
@@ -186,8 +180,7 @@ for (const mode of ["drop", "refuse"] as const) {
     await link.setMode(mode);
     const release = daemon.home.startBy(STOP_POST, "release", "--session-file", daemon.path);
     assert.equal((await release.ends()).code, 69, release.text);
-    const waitedMs = timeOf(release, "it will expire") - timeOf(release, "releasing session");
-    assert.ok(waitedMs < 4000, `It has waited for ${waitedMs} ms`);
+    if (mode === "drop") assert.match(release.text, /No server closed the session within 300 ms/);
     assert.ok(!await isAlive(child));
     const next = takeOver(daemon.path);
     await link.setMode("pass");

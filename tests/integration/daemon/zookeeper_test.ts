@@ -2,19 +2,13 @@ import assert from "node:assert/strict";
 import { joinPath } from "#zookeeper";
 import { call } from "../../../src/api/client/call.ts";
 import { freePort } from "../../support/ports.ts";
+import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
-import {
-  LocalCluster,
-  LONG_SESSION_MS,
-  SHORT_SESSION,
-  SHORT_SESSION_MS,
-} from "../../support/daemons/local_cluster.ts";
+import { LocalCluster, SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
 
 const TICK_MS = 500;
-// Extra time for a busy machine.
-const SLACK_MS = 3000;
 const NAMESPACE = "/flink/cluster_one";
 const signal = new AbortController().signal;
 
@@ -43,7 +37,7 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
   await worker.waitForLine(`registered with leader address=http://localhost:${first}`);
 
   await leader.kill();
-  await standby.waitForLine(PUBLISHED, { limitMs: SHORT_SESSION_MS + TICK_MS + SLACK_MS });
+  await standby.waitForLine(PUBLISHED);
   await untilStatus(second, "/leader", 200);
   await worker.waitForLine(`registered with leader address=http://localhost:${second}`);
   cluster.master(first);
@@ -54,7 +48,11 @@ Deno.test("a killed leader is replaced, the worker follows, and the old leader r
 });
 
 Deno.test("a stopped leader is replaced before its session could expire", async () => {
-  await using cluster = await LocalCluster.create();
+  const sessionMs = 2 * TEST_TIMEOUT_MS;
+  await using cluster = await LocalCluster.create({
+    server: { maxSessionTimeoutMs: sessionMs },
+    sessionTimeout: `${sessionMs} ms`,
+  });
   const masters = cluster.ports.map((port) => ({ port, process: cluster.master(port) }));
   await Promise.any(masters.map(({ process }) => process.waitForLine(PUBLISHED)));
   await Promise.all(masters.map(({ port }) => untilStatus(port, "/ready", 200)));
@@ -66,7 +64,7 @@ Deno.test("a stopped leader is replaced before its session could expire", async 
     const from = standby.process.lines.length;
     assert.equal((await leader.process.stop()).code, 0);
     assert.ok(leader.process.text.includes("leadership released"), leader.process.text);
-    await standby.process.waitForLine(PUBLISHED, { from, limitMs: LONG_SESSION_MS / 3 });
+    await standby.process.waitForLine(PUBLISHED, { from });
     await untilStatus(standby.port, "/leader", 200);
     leader.process = cluster.master(leader.port);
     await untilStatus(leader.port, "/standby", 200);

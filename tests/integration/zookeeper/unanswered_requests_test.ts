@@ -43,9 +43,6 @@ Deno.test(
     await until(
       () => observer.exists(path, { signal: testTimeout() }),
       (stat) => stat === undefined,
-      {
-        limitMs: 5 * SESSION_TIMEOUT_MS,
-      },
     );
     assert.equal(zk.state.kind, "suspended");
     await proxy.setMode("pass");

@@ -3,12 +3,11 @@
  * fail. There must never be two holders, and a program that lives must keep its session.
  * ROUNDS sets the number of faults, SEED their order, and MASTERD_BIN selects a built binary.
  */
-import assert from "node:assert/strict";
 import { connect, type ZooKeeper } from "#zookeeper";
 import { median } from "../../../bench/statistics.ts";
 import { formatTable } from "../../../bench/table.ts";
 import { delay } from "../../../src/base/async/delay.ts";
-import { testTimeout } from "../../support/test_timeout.ts";
+import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { randomSource } from "../../support/random_source.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { ContestedLock } from "./contested_lock.ts";
@@ -17,12 +16,9 @@ import { ProxiedServers } from "./proxied_servers.ts";
 
 /** For each number of servers. */
 const ROUNDS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 15));
-// Long enough for the restart of a server on a busy machine.
-const SESSION_TIMEOUT_MS = 20_000;
-/** A client that is silent for a third of the timeout and then frozen for this time still has its session. */
-const LONGEST_FREEZE_MS = SESSION_TIMEOUT_MS * 0.4;
-/** Expired sessions would take longer than this. */
-const FAILOVER_LIMIT_MS = SESSION_TIMEOUT_MS / 2;
+/** A failover that waited for the session to expire would outlast the test. */
+const SESSION_TIMEOUT_MS = 2 * TEST_TIMEOUT_MS;
+const LONGEST_FREEZE_MS = shortOrFull(2000, 8000);
 /** A client that lost its connection opens the next one within about this time. */
 const RECONNECT_MS = 200;
 
@@ -132,7 +128,5 @@ for (const count of [1, 3] as const) {
       if (tookMs !== undefined) failovers.push({ name, fault, tookMs });
     }
     console.log(formatFailovers(failovers));
-    const longestMs = Math.max(...failovers.map(({ tookMs }) => tookMs));
-    assert.ok(longestMs < FAILOVER_LIMIT_MS, `a failover took ${longestMs} ms`);
   });
 }

@@ -8,6 +8,7 @@ import { workerRoutes } from "../../../src/api/worker_calls.ts";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { LiveConfiguration, type Reloads } from "../../../src/reload/live_configuration.ts";
 import { clusterConf } from "../../support/daemons/masterd_home.ts";
+import { TEST_TIMEOUT_MS } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { FakeServices } from "../../support/fakes/services.ts";
 import { testConfiguration } from "../../support/examples/configuration.ts";
@@ -107,8 +108,18 @@ Deno.test("runWorker() registers with the next leader without contacting the old
 });
 
 Deno.test("runWorker() reports a corrected configuration before its next heartbeat is due", async () => {
-  const intervalMs = 4000;
+  const intervalMs = 2 * TEST_TIMEOUT_MS;
   await using stack = new AsyncDisposableStack();
+  // The first heartbeat is due immediately, and the second one after the end of the test.
+  const { setTimeout } = globalThis;
+  const restore = () => void Object.assign(globalThis, { setTimeout });
+  stack.defer(restore);
+  Object.assign(globalThis, {
+    setTimeout(act: () => void, ms?: number) {
+      if (ms === intervalMs) restore();
+      return setTimeout(act, ms === intervalMs ? 0 : ms);
+    },
+  });
   const homeDir = stack.adopt(
     await Deno.makeTempDir(),
     removeDirectory,
@@ -126,12 +137,12 @@ Deno.test("runWorker() reports a corrected configuration before its next heartbe
   });
   deploy("comand");
   await using leader = startLeader("s-1", intervalMs);
-  await using worker = startWorker({ heartbeat: { intervalMs, timeoutMs: 60_000 } }, live);
+  await using worker = startWorker({ heartbeat: { intervalMs, timeoutMs: 2 * intervalMs } }, live);
   worker.services.leader.set(leader.information);
   const reported = () => leader.registry.list()[0]!.unapplied?.[0]?.needs;
   await until(reported, (needs) => needs === "spelling");
   deploy("command");
-  await until(reported, (needs) => needs === undefined, { limitMs: intervalMs * 3 / 4 });
+  await until(reported, (needs) => needs === undefined);
 });
 
 Deno.test("runWorker() stays registered while no leader is known", async () => {

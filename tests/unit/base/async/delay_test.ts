@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { abortable } from "../../../../src/base/async/abortable.ts";
 import { delay, sleep } from "../../../../src/base/async/delay.ts";
+import { TEST_TIMEOUT_MS, testTimeout } from "../../../support/test_timeout.ts";
 
 const never = new AbortController().signal;
 
@@ -24,7 +26,5 @@ Deno.test("delay() rejects as soon as the signal aborts and leaves no timer", as
 });
 
 Deno.test("sleep() resolves as soon as its signal aborts", async () => {
-  const startedAt = performance.now();
-  await sleep(60_000, AbortSignal.timeout(1));
-  assert.ok(performance.now() - startedAt < 30_000);
+  await abortable(sleep(2 * TEST_TIMEOUT_MS, AbortSignal.timeout(1)), testTimeout());
 });

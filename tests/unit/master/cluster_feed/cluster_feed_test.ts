@@ -112,17 +112,19 @@ Deno.test("ClusterFeed reports a new leader immediately", async () => {
   await using started = start();
   const { documents } = readDocuments(started);
   await until(() => documents.length, (length) => length === 1, { intervalMs: 1 });
-  const tookMs: number[] = [];
-  for (let round = 0; round < 6; round++) {
-    started.node.status = round % 2 === 0 ? standby({ leader: null }) : leading();
-    const since = performance.now();
-    started.view.changed();
-    const seen = documents.length;
-    await until(() => documents.length, (length) => length > seen, { intervalMs: 1 });
-    tookMs.push(documents.at(-1)!.atMs - since);
+  // While the clock stands still, the pause between two documents never ends.
+  const [{ now }, stoppedAt] = [performance, performance.now()];
+  performance.now = () => stoppedAt;
+  try {
+    for (const status of [standby({ leader: null }), leading()]) {
+      const seen = documents.length;
+      started.node.status = status;
+      started.view.changed();
+      await until(() => documents.length, (length) => length > seen, { intervalMs: 1 });
+    }
+  } finally {
+    performance.now = now;
   }
-  // A busy machine may delay some of them; one that waits for the interval takes 250 ms.
-  assert.ok(Math.min(...tookMs) < 200, `${tookMs}`);
 });
 
 Deno.test("ClusterFeed sends nothing while only time passes", async () => {

@@ -80,7 +80,7 @@ Deno.test("JournalWriter records changes of the leader, the connection, the comm
     writer.follow({ leader, connection, command }, signal)
   );
   const soon = (text: string) =>
-    until(received, (notes) => notes.at(-1) === text, { intervalMs: 1, limitMs: 5000 });
+    until(received, (notes) => notes.at(-1) === text, { intervalMs: 1 });
   leader.set({ leaderSessionId: "a", address: "http://a:1" });
   await soon("leader: http://a:1 leads, and is not masterd");
   leader.set(undefined);
