@@ -1,7 +1,7 @@
 openapi: 3.1.0
 info:
   title: masterd
-  version: 0.9.0
+  version: 0.10.0
   summary: The HTTP API of a master
   description: |
     A master listens on two ports. The web UI port (`conf/masters`, 8081 by default) provides the status for operators, load balancers,
@@ -777,6 +777,7 @@ components:
           history,
           paused,
           service,
+          failover,
           verdict,
           findings,
           switchover,

@@ -4,7 +4,7 @@ import project from "../../deno.json" with { type: "json" };
 export const VERSION: string = project.version;
 
 /** The oldest masterd that may run beside this one. An older successor would ignore rules that prevent two leaders. */
-export const OLDEST_PEER = "0.8.0";
+export const OLDEST_PEER = "0.9.0";
 
 /** Whether a masterd of this version must not run beside this one. A version that cannot be read is no proof that it may. */
 export function isTooOld(version: string | null | undefined): boolean {

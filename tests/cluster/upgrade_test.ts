@@ -200,11 +200,11 @@ Deno.test({
 
     await test.step("refuses a version that is too old, whatever the options", async () => {
       const operator = network.host(1);
-      await run(cluster, operator, "cd; echo 0.7.0 >packed/VERSION; tar -cf old.tar -C packed .");
+      await run(cluster, operator, "cd; echo 0.8.0 >packed/VERSION; tar -cf old.tar -C packed .");
       const command = "~/new/masterd upgrade --force --no-restart ~/old.tar";
       const { code, errors } = await cluster.run(operator, command, LIMIT);
       assert.equal(code, 1, errors);
-      assert.match(errors, /Cannot install masterd 0\.7\.0.*^Nothing was changed\.$/ms);
+      assert.match(errors, /Cannot install masterd 0\.8\.0.*^Nothing was changed\.$/ms);
       assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
     });
 

@@ -216,14 +216,14 @@ Deno.test("deploy-cluster.sh --rollback changes no host if one cannot roll back"
 
 Deno.test("deploy-cluster.sh --rollback refuses a version that is too old, also with --force", async () => {
   await using deployment = await Deployment.create("n1");
-  for (const version of ["0.7.0", "0.8.0"]) {
+  for (const version of ["0.8.0", "0.9.0"]) {
     await deployment.write("masterd", `#!/bin/sh\necho masterd ${version}\n`);
     assert.equal((await deployment.run()).code, 0);
   }
   const current = await target(deployment.on("n1", "current"));
   const { code, errors } = await deployment.run("--rollback", "--force");
   assert.equal(code, 1);
-  assert.match(errors, /^n1: \[ERROR\] Cannot install masterd 0\.7\.0: .* is 0\.8\.0\./m);
+  assert.match(errors, /^n1: \[ERROR\] Cannot install masterd 0\.8\.0: .* is 0\.9\.0\./m);
   assert.equal(await target(deployment.on("n1", "current")), current);
 });
 

@@ -7,7 +7,7 @@ import { testTimeout } from "../support/test_timeout.ts";
 import { Deployment, exists } from "./deployment.ts";
 import { flinkConf } from "./installation.ts";
 
-const REFUSAL = /is older than 0\.8\.0, .*masterd stop-cluster and masterd upgrade --no-restart/;
+const REFUSAL = /is older than 0\.9\.0, .*masterd stop-cluster and masterd upgrade --no-restart/;
 
 Deno.test("deploy-cluster.sh changes nothing while a master that is too old is registered", async () => {
   await using deployment = await Deployment.create("n1");
@@ -18,14 +18,14 @@ Deno.test("deploy-cluster.sh changes nothing while a master that is too old is r
   const parent = "/flink/default/masterd/masters";
   const registration = (version: string) => encodeRegistration({ participant: "n2:1", version });
   await zk.createPath(parent);
-  await zk.create(`${parent}/stub`, registration("0.7.0"), { mode: "ephemeral" });
+  await zk.create(`${parent}/stub`, registration("0.8.0"), { mode: "ephemeral" });
   for (const option of ["--force", "--rollback"]) {
     const { code, errors } = await deployment.run(option);
     assert.equal(code, 1);
     assert.match(errors, REFUSAL);
   }
   assert.ok(!await exists(deployment.on("n1")));
-  await zk.setData(`${parent}/stub`, registration("0.8.0"));
+  await zk.setData(`${parent}/stub`, registration("0.9.0"));
   assert.equal((await deployment.run()).code, 0);
 });
 
@@ -34,7 +34,7 @@ Deno.test("deploy-cluster.sh asks the masters for their versions if ZooKeeper is
   const status = standby({ clusterId: "/default" });
   await using master = Deno.serve(
     { hostname: "127.0.0.1", port: 0, onListen() {} },
-    () => Response.json({ ...status, node: { ...status.node, version: "0.7.0" } }),
+    () => Response.json({ ...status, node: { ...status.node, version: "0.8.0" } }),
   );
   await deployment.source.configure({ masters: `127.0.0.1:${master.addr.port}\n` });
   assert.match((await deployment.run()).errors, REFUSAL);

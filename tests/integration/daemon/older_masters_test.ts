@@ -17,18 +17,18 @@ Deno.test("a master that is too old keeps a starting one out of the election, bu
   for (const master of [a, b]) await master.configure("masterd.jobmanager.command: sleep 600");
   a.start();
   const { pid } = (await a.becomes("leader")).command!;
-  await registerStub(zk, "0.7.0");
+  await registerStub(zk, "0.8.0");
 
   b.start();
   await b.says(/not joining the election.*localhost:1/);
-  assert.match((await b.status()).fitness!.reason!, /localhost:1 is older than 0\.8\.0/);
+  assert.match((await b.status()).fitness!.reason!, /localhost:1 is older than 0\.9\.0/);
   await until(
     async () => await (await fetch(`http://127.0.0.1:${a.port}/api/v1/cluster`)).text(),
     (text) => /"name":"version-too-old","severity":"critical"/.test(text),
   );
   const { code, text } = await a.home.run("rolling-restart", "--force");
   assert.equal(code, 1, text);
-  assert.match(text, /localhost:1 is older than 0\.8\.0, and cannot run beside/);
+  assert.match(text, /localhost:1 is older than 0\.9\.0, and cannot run beside/);
   assert.equal((await zk.getChildren("/flink/test/leader/latch")).children.length, 1);
 
   await zk.delete(STUB);
@@ -44,7 +44,7 @@ Deno.test("a master that has joined before one that is too old joins again after
   await a.becomes("leader");
   b.start();
   await cluster.bothQueued(0);
-  await registerStub(zk, "0.7.0");
+  await registerStub(zk, "0.8.0");
   const { code, text } = await a.home.run("switchover");
   assert.equal(code, 0, text);
   await b.becomes("leader");

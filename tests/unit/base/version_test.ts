@@ -6,7 +6,7 @@ Deno.test("isTooOld() accepts the oldest peer and all later versions", () => {
 });
 
 Deno.test("isTooOld() rejects earlier versions, and those that cannot be read", () => {
-  for (const version of ["0.7.0", "0.7.12", "0.1.0", "unknown", "9", "", null, undefined]) {
+  for (const version of ["0.8.0", "0.8.12", "0.1.0", "unknown", "9", "", null, undefined]) {
     assert.ok(isTooOld(version), `${version}`);
   }
 });

@@ -440,7 +440,7 @@ Masters and workers:
       have the details.
   version-too-old:
     meaning: >-
-      A running master is older than 0.8.0. If it takes over, it can ignore rules that prevent two
+      A running master is older than 0.9.0. If it takes over, it can ignore rules that prevent two
       copies. The leader keeps running, but a master that starts stays out of the election.
     remedy: >-
       Stop that master, and [install the current version](upgrade.md#from-earlier-releases) on its

@@ -24,7 +24,7 @@ status:
       webuiPort: 8081
       rpcPort: 50000
       pid: 812
-      version: 0.9.0
+      version: 0.10.0
       startedAt: "2026-03-02T08:00:00.000Z"
       now: &now "2026-03-02T09:30:00.000Z"
       clockStepMs: 0

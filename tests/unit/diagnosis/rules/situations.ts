@@ -842,11 +842,11 @@ export const SITUATIONS: readonly [
     {
       election: election({
         registrations: [
-          { participant: "c:8081", session: "0x3", version: "0.7.0", pid: 1, startedAt: null },
+          { participant: "c:8081", session: "0x3", version: "0.8.0", pid: 1, startedAt: null },
         ],
       }),
     },
-    /^masterd on c:8081 is older than 0\.8\.0, so a takeover can cause two copies$/,
+    /^masterd on c:8081 is older than 0\.9\.0, so a takeover can cause two copies$/,
   ],
   [
     "different-versions",

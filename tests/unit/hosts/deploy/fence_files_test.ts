@@ -46,11 +46,11 @@ Deno.test("the file of a former master is needed while it runs or has a claim", 
   assert.match(needOf("conf/fence/c", { election: claimed })!, /fence confirm c --force/);
 });
 
-Deno.test("a late reset needs the agent and 0.8.0 on each master that has a session", () => {
+Deno.test("a late reset needs the agent and 0.9.0 on each master that has a session", () => {
   const masters = [
-    master("a:8081", reports({ status, version: "0.8.0" })),
-    master("b:8081", reports({ version: "0.8.0" })),
-    master("c:8081", reports({ status, version: "0.7.0" })),
+    master("a:8081", reports({ status, version: "0.9.0" })),
+    master("b:8081", reports({ version: "0.9.0" })),
+    master("c:8081", reports({ status, version: "0.8.0" })),
     master("d:8081", silent(), { isRegistered: true }),
     master("e:8081", silent(), { isRegistered: false }),
   ];
