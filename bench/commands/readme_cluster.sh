@@ -21,8 +21,7 @@ install_cluster() { # BINARY
   done
   install -D "$1" "${hosts_dir}/1/root/opt/masterd/masterd"
   boot 1 2 3 </dev/null
-  # An earlier release may leave the cluster open by default, and would be compared without TLS.
-  run "$(grep -E '^\./masterd (init|install-units)\b' README.md | sed 's/masterd init/& --secure/')"
+  run "$(grep -E '^\./masterd (init|install-units)\b' README.md)"
   run './masterd status --wait=180'
   sync --file-system "${hosts_dir}"
 }

@@ -31,7 +31,7 @@ start_old_release() {
   on 1 "install /dev/stdin new" <"${binary}"
   on 1 "install /dev/stdin old" <"${PREVIOUS}"
   on 1 "for home in /opt/{masterd,second}; do mkdir \${home}; tar -xzf old --strip-components=1 -C \${home} 2>/dev/null || cp old \${home}/masterd; done"
-  first "init host1 host2 --witness host3 ${options} --command 'sleep infinity' -D masterd.jobmanager.files=/srv/saved/"
+  first "init host1 host2 --witness host3 --no-secure ${options} --command 'sleep infinity' -D masterd.jobmanager.files=/srv/saved/"
   on 1 'cd /opt/masterd/conf && echo "env.log.max: 3" >>flink-conf.yaml && echo snapCount=5000 >>zoo.cfg'
   first install-units
   first switchover host1:8081

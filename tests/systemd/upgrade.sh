@@ -51,7 +51,7 @@ observer=$!
 on 1 'cat >/var/tmp/old.tar.gz' <"${PREVIOUS}"
 on 1 install /dev/stdin /var/tmp/new <"${MASTERD_BIN:-dist/masterd}"
 on 1 'mkdir /opt/masterd && tar -xzf /var/tmp/old.tar.gz -C /opt/masterd --strip-components=1'
-run "./masterd init host1 host2 host3 --secure --unit nginx --virtual-ip ${ADDRESS}/24 --ready http://localhost/ \
+run "./masterd init host1 host2 host3 --unit nginx --virtual-ip ${ADDRESS}/24 --ready http://localhost/ \
   --fence fence_ipmilan -D masterd.jobmanager.files=${FILES}/
   $(fence_files 1 2 3)
   ./masterd deploy-cluster; ./masterd install-units" >/dev/null

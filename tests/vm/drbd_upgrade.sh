@@ -42,7 +42,7 @@ main() {
   create_resource
   copy_binary
   on 1 'mv /opt/masterd/masterd /root/masterd; cat >/root/previous.tar.gz' <"${PREVIOUS}"
-  run "tar -xzf /root/previous.tar.gz --strip-components 1; $(init_without_agent | sed 's/masterd init/& --secure/')"
+  run "tar -xzf /root/previous.tar.gz --strip-components 1; $(init_without_agent)"
   start_cluster
   start_timed_client
   expect_recovery

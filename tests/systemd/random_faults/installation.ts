@@ -14,9 +14,8 @@ export async function install(cluster: Cluster): Promise<void> {
     `cp -a /var/tmp/${setup.hasEarlierRelease ? "earlier" : "current"}/. ${directory}`,
   );
   await cluster.insist("mkdir -p conf && echo 1 >conf/app.conf");
-  // The observers ask the servers without a key. A release that lacks this option writes an open cluster anyway.
-  const open = `$(${directory}/masterd init --help | grep -o -m 1 -e --no-secure)`;
-  await cluster.insist(`./masterd init ${open} ${initArguments(cluster).join(" ")}`);
+  // The observers ask the servers without a key.
+  await cluster.insist(`./masterd init --no-secure ${initArguments(cluster).join(" ")}`);
   if (setup.hasFencing) {
     await cluster.machines.call("write_fence_files", 1, ...setup.masters);
     await cluster.insist("sh /var/tmp/fence_files && ./masterd deploy-cluster");

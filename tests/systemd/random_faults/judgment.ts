@@ -34,8 +34,6 @@
  * - An undisturbed upgrade or rolling restart sends no warning.
  * - History lists each time of service and each outage, and shortens none by more than one check interval.
  *   > The history lacks network outages that the leader does not notice, and entries that a master could not write
- * - With the earlier release, the next leader need not learn of the failed cleanup of an ousted one.
- *   > While masters of an earlier release run, only the guarantees of that release hold.
  */
 import type { Effect, Entry, RunRecord } from "./record.ts";
 import { BARS, FAULTS, OUTAGES, STALLS } from "./situation.ts";
@@ -152,7 +150,7 @@ function* secondMounts(record: RunRecord, timeline: Timeline): Breaches {
       const leftAt = mounts.find((each) => each.at > activeAt && each.hosts.length > 1)?.at ?? at;
       if (
         timeline.setup.hasFencing || !cannotUnmount(leftAt) ||
-        !timeline.couldBePassedOver(host, [activeAt - noticeMs, leftAt])
+        timeline.hadZooKeeper(host, [activeAt - noticeMs, leftAt])
       ) {
         yield [at, `the hosts ${hosts.join(" and ")} have the mount`];
       } else if (!cannotUnmount(until)) {

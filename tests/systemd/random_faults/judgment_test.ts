@@ -30,7 +30,7 @@ function move(
     hasNotifications: true,
     hasEarlierRelease: false,
   };
-  record.add("run", { seed: 1, setup, limits: limitsFor(3300), hasOtherRelease: true }, 0);
+  record.add("run", { seed: 1, setup, limits: limitsFor(3300) }, 0);
   const serve = (second: number, answer: Omit<Facts["answer"], "askedAt">): void => {
     record.add("answer", { ...answer, askedAt: second * 1000 }, second * 1000);
     if (second > writesUntil) return;

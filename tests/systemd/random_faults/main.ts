@@ -31,7 +31,7 @@ if (setup.form !== "tarball") {
 }
 await Deno.copyFile(earlier, `${directory}/observed/earlier.tar.gz`);
 const record = new RunRecord(`${results}/record.jsonl`);
-record.add("run", { seed, setup, limits, hasOtherRelease: earlier !== tarball });
+record.add("run", { seed, setup, limits });
 record.add("conditions", { conditions: firstConditions(setup) });
 const cluster = new Cluster(new Machines(directory), record);
 

@@ -24,11 +24,9 @@ export const OPERATION_STEPS: Record<OperationName, StepKind> = {
     isPossible: (now, host) => hasQuorum(now) && !has(now, ["remove_host"], host),
     aimsAtLeader: true,
     async take(cluster, host) {
-      // The plan itself decides when the quorum is lost. The previous release lacks the option.
-      await cluster.run("./masterd maintenance --help");
-      const option = cluster.record.last("operation")?.output.match(/--allow-quorum-loss/)?.[0] ??
-        "";
-      const command = `./masterd maintenance on host${host} ${cluster.timeoutOption} ${option}`;
+      // The plan itself decides when the quorum is lost.
+      const command =
+        `./masterd maintenance on host${host} ${cluster.timeoutOption} --allow-quorum-loss`;
       if (await cluster.run(command, { effect: { formerHost: host } })) return;
       // The host is then in maintenance, but the command fails, because the next leader waits for its hook.
       if (has(cluster, ["failing_hook"])) await cluster.run(`${command} --force`);
@@ -233,11 +231,9 @@ async function upgrade(cluster: Cluster, release: Release): Promise<void> {
   const isUpgraded = (host: number): boolean =>
     size(host, "disk") === size(1, `root/var/tmp/${release}`) &&
     record.all("status").some((status) => status.host === host && status.startedAt > from);
-  // A disk without fencing causes a warning if the previous release has not recorded --no-watchdog.
-  const isQuiet = release === "current" && !(setup.hasUnits && !setup.hasFencing);
   await cluster.insist(command, {
     host: 1,
-    effect: { isRestarted: setup.hasCommand, isQuiet },
+    effect: { isRestarted: setup.hasCommand, isQuiet: release === "current" },
     inspect: () =>
       setup.masters.filter((host) => !isUpgraded(host)).map((host) =>
         `host${host} runs the other release`

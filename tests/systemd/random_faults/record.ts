@@ -48,7 +48,7 @@ export interface Effect {
 }
 
 export interface Facts {
-  run: { seed: number; setup: Setup; limits: Limits; hasOtherRelease: boolean };
+  run: { seed: number; setup: Setup; limits: Limits };
   /** These hold until the next such entry. They include a step while it is taken or repaired. */
   conditions: { conditions: Condition[] };
   step: { text: string };

@@ -50,18 +50,6 @@ export class Timeline {
     return missing.length < 2 && !missing.includes(host);
   }
 
-  /** Whether a lost lease, the end of the daemon or `--force` can have ended the leadership of this host. */
-  wasOusted(host: number, span: Span): boolean {
-    return !this.hadZooKeeper(host, span) || this.had(["crash", "restart_daemon"], span, host) ||
-      this.wasForced(span);
-  }
-
-  /** Whether the next leader may not have learned of a failed cleanup on this host. */
-  couldBePassedOver(host: number, span: Span): boolean {
-    return !this.hadZooKeeper(host, span) ||
-      this.hadEarlierRelease(span) && this.wasOusted(host, span);
-  }
-
   wasForced(span: Span): boolean {
     return this.#record.all("operation").some(({ from, to, command }) =>
       from <= span[1] && to >= span[0] && command.includes("--force")
@@ -78,10 +66,6 @@ export class Timeline {
       const end = Math.max(last.at, next.askedAt - 1);
       return [[Math.min(miss?.at ?? end, end), end]];
     });
-  }
-
-  hadEarlierRelease(span: Span): boolean {
-    return this.#record.last("run")!.hasOtherRelease && this.had(["downgrade"], span);
   }
 
   /** Whether a fault began that can move the service, and so undo an operation. */

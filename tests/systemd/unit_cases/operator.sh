@@ -48,12 +48,6 @@ set_up() { # OPTION_OF_INIT...
   is_healthy
 }
 
-# Follows the advice of unit-unsafe, because the previous release has not recorded --no-watchdog.
-allow_unfenced_disks() {
-  wait_for 90 says 'srv-data.mount mounts a block device' ./masterd doctor
-  run "echo 'masterd.jobmanager.allow-unfenced-disks: true' >>conf/flink-conf.yaml; ./masterd deploy-cluster; ./masterd reload"
-}
-
 uninstall() {
   local n
   [[ -n "${installed}" ]] || return 0

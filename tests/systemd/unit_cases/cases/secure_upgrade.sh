@@ -56,12 +56,12 @@ install_old() {
 
 old_cluster() { # OPTION_OF_INIT...
   install_old
-  set_up --secure --unit={srv-data.mount,db,app} --ready http://localhost:7000/ "$@"
+  set_up --unit={srv-data.mount,db,app} --ready http://localhost:7000/ "$@"
   run ./masterd switchover --to host1:8081
   moves_to 1
 }
 
-# The new version refuses such a disk for a new cluster, but must not keep this one from being operated.
+# Without fencing and a watchdog, only the units and the claims protect the disk.
 case_unfenced_upgrade() {
   old_cluster
   upgrade_to_new 2
@@ -72,40 +72,10 @@ case_unfenced_upgrade() {
   is_healthy
   run './masterd deploy-cluster; ./masterd rolling-restart; ./masterd stop-cluster; ./masterd start-cluster'
   is_healthy
-  allow_unfenced_disks
   wait_for 90 says 'All is well' ./masterd doctor
-  not run './masterd upgrade ~/old.tar.gz'
-  said allow-unfenced-disks
-  run 'sed -i /allow-unfenced-disks/d conf/flink-conf.yaml; ./masterd deploy-cluster; ./masterd upgrade ~/old.tar.gz'
+  run './masterd upgrade ~/old.tar.gz'
   masters_run '~/old/masterd'
   on 2 rm -r old new
-}
-
-# The previous release does not know this disk, and would leave it mounted in the switchover of the upgrade.
-case_upgrade_with_unlisted_disk() {
-  local option=x-systemd.required-by=app.service
-  install_old
-  set_uuids
-  set_up --secure --unit=app --ready http://localhost:7000/
-  run ./masterd switchover --to host1:8081
-  on_both "sed -i '/shared/s/noauto/${option}/' /etc/fstab && systemctl daemon-reload"
-  run ./masterd program restart
-  wait_for 75 has_disk 1
-  not run '~/new/masterd upgrade ~/new/masterd'
-  said 'app.service pulls in srv-data.mount, which the version on host1:8081 would leave mounted'
-  is_served_by 1
-  run ./masterd stop-cluster
-  on 1 systemctl stop srv-data.mount
-  run '~/new/masterd upgrade --no-restart ~/new/masterd; ./masterd start-cluster'
-  wait_for 90 says 'app.service pulls in srv-data.mount' ./masterd doctor
-  was_never_doubled
-  run './masterd install-units; ./masterd deploy-cluster; ./masterd rolling-restart'
-  masters_run '~/new/masterd'
-  on_both "sed -i 's/${option}/noauto/' /etc/fstab && systemctl daemon-reload"
-  on 2 rm -r old new
-  uninstall
-  on_both "systemctl stop 'systemd-fsck@*'"
-  plain_group
 }
 
 # host1 leads before and afterwards. Only its standby runs the given version when host1 stops responding.

@@ -23,6 +23,26 @@ Deno.test("saved files of format 1 can be read", () => {
   assert.throws(() => decodeManifest(Buffer.from('{"format":2,"paths":{}}')), /another version/);
 });
 
+Deno.test("a save of 0.8.0 opens, and says nothing about links and ACLs", () => {
+  const [first, second] = ["1", "2"].map((digit) => `masterd.files.${digit.repeat(32)}`);
+  const manifest = `{"format":1,"paths":{"data":[["${first}"],["${second}"]]},` +
+    '"origins":{"data":"30796b6f-2608-43eb-bfb9-2713b18a6c23"},"writer":"30796b6f-2608-43eb-bfb9-2713b18a6c23",' +
+    '"savedAt":"2027-01-05T16:45:12.844Z","count":1,"bytes":2,' +
+    '"ancestry":{"series":"defa7937","number":1,"writers":[["30796b6f",1]]}}';
+  assert.deepEqual(
+    JSON.parse(String(encodeManifest(decodeManifest(Buffer.from(manifest))))),
+    { ...JSON.parse(manifest), isProtected: false },
+  );
+  const archives = [
+    '\n{"files":[{"name":"","mode":493,"uid":0,"gid":0}]}',
+    '1\n\n{"files":[{"name":"numbers","mode":420,"uid":0,"gid":0,"modifiedMs":1799167506046,"length":2}]}',
+  ];
+  assert.deepEqual(decodeArchives(archives.map((text) => Buffer.from(text))), [
+    { ...directory(""), modifiedMs: undefined, content: undefined },
+    { ...file("numbers"), mode: 0o644, modifiedMs: 1799167506046, content: Buffer.from("1\n") },
+  ]);
+});
+
 Deno.test("decodeArchives() accepts only names directly below a saved directory", () => {
   for (
     const name of ["..", "../a", "/a", "d/..", "d/", ".", "link/a", "f/a", "f", "", "a\0", "\ud800"]
