@@ -16,7 +16,7 @@ release() {
 main() { # PID SESSION_FILE [SECONDS]
   local idle_pipe stat
   readonly session_file="$2"
-  # Until here, the kernel discards SIGURG. Keep that word in this file: a launcher may search for it.
+  # Until here, the kernel discards SIGURG.
   trap release URG
   # Nothing is ever written to this pipe, so that `read` blocks until a signal arrives.
   exec {idle_pipe}<> <(:)

@@ -40,8 +40,7 @@ export interface ClusterDocument {
   /** The ZooKeeper servers that can lose writes, and what to do; absent if there are none. */
   notes?: string[];
   service: ServiceStatus;
-  /** May be absent in the answer of an older master. */
-  failover?: FailoverStatus;
+  failover: FailoverStatus;
   verdict: ClusterVerdict;
   /** The first finding, if it has consequences. */
   cause?: ClusterVerdict;

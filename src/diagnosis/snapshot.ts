@@ -52,6 +52,8 @@ export interface ClusterSnapshot {
   /** The same for other hosts, with the name of the host. */
   remoteServerProblems?: readonly string[];
   localServerNotes?: readonly string[];
+  /** The notes about checks that doctor could not make. */
+  omissions?: readonly string[];
   /** Only doctor looks for it. */
   tickConflict?: TickConflict;
   /** Likewise: those of `add-host` that are not complete. */
@@ -151,8 +153,6 @@ export interface Registration {
   version: string | null;
   pid: number | null;
   startedAt: string | null;
-  /** Only passed on in the report on ZooKeeper, whose readers may require it. */
-  controlsProgram?: boolean;
   /** Must not be shown: without a token, it is the key of failsafe mode. */
   memberId?: string;
   bootId?: string;

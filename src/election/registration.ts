@@ -28,8 +28,6 @@ export interface Registration {
   process?: {
     pid: number;
     startedAt: string;
-    /** Peers may require it before they send a request of `masterd program`. */
-    controlsProgram?: boolean;
     bootId?: string;
     startId?: string;
   };

@@ -5,7 +5,7 @@ import { stateName } from "../diagnosis/ensemble/server_state.ts";
 import { surveyQuorum } from "../diagnosis/ensemble/survey.ts";
 import { evaluateQuorum, isWeighted } from "../diagnosis/ensemble/verdict.ts";
 import { failsafeLeader } from "../diagnosis/rules/failsafe_rules.ts";
-import { actingLeader, answering, type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
+import { answering, type MasterRole, masterRole } from "../diagnosis/snapshot.ts";
 import { loadServerZooCfg } from "../config/loopback_default.ts";
 import type { Configuration } from "../config/configuration.ts";
 import { localHostTest } from "../config/local_host.ts";
@@ -21,7 +21,6 @@ import { findRestartRisk } from "./closed_ports.ts";
 import type { Operation } from "./installation.ts";
 import { poll } from "../base/async/delay.ts";
 import { endStandbyCoolDowns, validateBeforeRestart } from "./program_changes.ts";
-import { findUnknownDisks } from "./program_units/unknown_disks.ts";
 import { judgeService } from "../diagnosis/service.ts";
 import { versionNotes } from "../diagnosis/ensemble/versions.ts";
 import { openServerOperation } from "./servers/planned_restart.ts";
@@ -45,8 +44,6 @@ export interface ClusterMonitor {
   ensemble(): Promise<EnsembleState>;
   /** Why closed ports could cost the quorum while one of these servers restarts. */
   closedPortRisk?(servers: readonly { id: number }[]): Promise<string | undefined>;
-  /** The disks that the leader would leave mounted in a switchover, as sentences. */
-  unknownDisks?(): Promise<readonly string[]>;
   /**
    * Opens a clock that stands still while a program unit starts or stops, so that this time does not count against a
    * timeout. Open one for each wait, and dispose of it afterwards. Returns undefined if the program has no units.
@@ -155,12 +152,6 @@ export async function monitorCluster(
     ensemble: () => readEnsemble(configuration, { installation, signal }),
     closedPortRisk: (servers) =>
       findRestartRisk(configuration, servers, { installation, ssh, signal }),
-    async unknownDisks() {
-      if (configuration.jobmanager.command?.units === undefined) return [];
-      const leader = actingLeader(await collector.collect({ limitMs: REQUEST_TIMEOUT_MS, signal }));
-      const operation = { configuration, installation, ssh, output, signal };
-      return leader ? await findUnknownDisks(leader, operation) : [];
-    },
     async switchOver(wantedMs, { isForced, skipsValidation }) {
       const timeoutMs = Math.min(wantedMs, MAX_SWITCHOVER_MS);
       try {

@@ -86,8 +86,6 @@ export class RollingRestart {
   async check(): Promise<void> {
     const { isForced, masters, workers, servers, cluster } = this.#options;
     this.#maintenance = await cluster.maintenance();
-    // First, because the other refusals offer --force.
-    if (this.#selected(masters).length > 0) await this.#checkDisks();
     if (!isForced && this.#selected([...masters, ...workers]).length > 0) {
       await this.#checkMasters();
     }
@@ -172,18 +170,6 @@ export class RollingRestart {
     if (hasOthers && await this.#settledRole(master) === "leader") await this.#switchOver(master);
     await this.#restart(master);
     await this.#untilActive(master);
-  }
-
-  async #checkDisks(): Promise<void> {
-    const { cluster, isForced, output } = this.#options;
-    const disks = await cluster.unknownDisks?.() ?? [];
-    if (isForced) return disks.forEach((disk) => output.printError(`[WARN] ${disk}.`));
-    this.#rejectProblems(
-      disks,
-      "No daemon was restarted, because two hosts would mount that disk. Run masterd stop-cluster, stop that mount " +
-        "with systemctl, and run masterd upgrade --no-restart (not with packages) and masterd start-cluster. " +
-        "If each host has its own disk there, you can use --force instead.",
-    );
   }
 
   async #checkMasters(): Promise<void> {

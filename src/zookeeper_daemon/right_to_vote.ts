@@ -68,7 +68,7 @@ export async function allowVote(server: PlacedServer): Promise<void> {
 
 /**
  * Removes the vote that an earlier declaration has left. Without its epochs, ZooKeeper would store -1 for them, and
- * would then refuse each start with an empty database that it may trust, also one by an older masterd.
+ * would then refuse each start with an empty database that it may trust.
  */
 export async function resetEmptyServer(server: PlacedServer): Promise<void> {
   if (await hasData(server)) return;

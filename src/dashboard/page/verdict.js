@@ -46,8 +46,7 @@ export function renderService({ service }, { nowMs, isDisconnected }) {
  * @param {View} view
  */
 export function renderVerdict(cluster, { nowMs, isDisconnected }) {
-  // The master may have been replaced by an older version since it has sent this script.
-  const { paused, now, findings = [cluster.cause ?? cluster.verdict] } = cluster;
+  const { paused, now, findings } = cluster;
   // Old problems are a lead, but old good news would mislead.
   const failover = isDisconnected ? undefined : cluster.failover;
   const summary = isDisconnected ? undefined : findings.find(({ severity }) => severity === "ok");
@@ -62,14 +61,12 @@ export function renderVerdict(cluster, { nowMs, isDisconnected }) {
   return [
     ...problems.map((finding) => renderFinding(finding, { time, nowMs })),
     paused !== null && !isPauseShown && renderPause(paused, nowMs),
-    failover
-      ? renderFailover(failover, { summary, isPauseReason, nowMs })
-      : summary && renderFinding(summary, { time, nowMs }),
+    failover && renderFailover(failover, { summary, isPauseReason, nowMs }),
   ].filter((one) => one instanceof Element);
 }
 
 /**
- * @param {NonNullable<Cluster["failover"]>} failover
+ * @param {Cluster["failover"]} failover
  * @param {{summary: ClusterVerdict | undefined, isPauseReason: boolean, nowMs: number}} view `summary` is the finding of
  * a cluster without problems, which quotes every answer but `ready`, with its advice.
  */

@@ -205,7 +205,7 @@ function newestRegistrations(nodes: readonly (Node | undefined)[]): Registration
 }
 
 function parseRegistration({ data, stat }: Node): Registration | undefined {
-  const { participant, version, pid, startedAt, controlsProgram, memberId, bootId } = parseObject(
+  const { participant, version, pid, startedAt, memberId, bootId } = parseObject(
     data ?? new Uint8Array(),
   );
   const name = textOf(participant);
@@ -217,7 +217,6 @@ function parseRegistration({ data, stat }: Node): Registration | undefined {
     version: textOf(version),
     pid: typeof pid === "number" && Number.isSafeInteger(pid) ? pid : null,
     startedAt: textOf(startedAt),
-    ...(controlsProgram === true && { controlsProgram }),
     ...(typeof memberId === "string" && typeof bootId === "string" && { memberId, bootId }),
   };
 }

@@ -55,7 +55,6 @@ const FACTS = {
     version: orNull(Text),
     pid: orNull(Finite),
     startedAt: orNull(Text),
-    controlsProgram: MaybeFlag,
     memberId: MaybeText,
     bootId: MaybeText,
   }))),

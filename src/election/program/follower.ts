@@ -112,14 +112,7 @@ export class ProgramFollower {
       const validationMs = this.#options.validationMs?.();
       const content = [validationMs, ...replies.map(({ id }) => id)].join();
       if (content === written) return;
-      const record = {
-        hasCommand,
-        validationMs,
-        showsOutput: true,
-        readsSave: true,
-        units,
-        replies,
-      };
+      const record = { hasCommand, validationMs, units, replies };
       await this.#write(zk, encodeRecord(record), signal);
       written = content;
     }, { signal });

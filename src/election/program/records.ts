@@ -67,9 +67,6 @@ const ProgramReplies = v.object({
   hasCommand: Flag,
   /** The timeout of masterd.jobmanager.validate; absent if the master has none. */
   validationMs: orAbsent(v.pipe(Count, v.maxValue(2 ** 29))),
-  /** Peers may require this flag before they ask for output, and the next one before `read-save`. */
-  showsOutput: orAbsent(v.boolean()),
-  readsSave: orAbsent(v.boolean()),
   /** The units from which it can stop the program; empty for a command. */
   units: orAbsent(v.array(Line)),
   /** The session that was asked tells a master from a former host with its address. */

@@ -5,7 +5,7 @@ import { HostCalls } from "../host_calls.ts";
 import type { Operation } from "../installation.ts";
 import { printableLine } from "../ssh.ts";
 import { quoted } from "../../base/text/shell_word.ts";
-import { requireServerSupport } from "../units/downgrade.ts";
+import { requireServerSupport } from "../units/server_support.ts";
 import { type Manifest, type Part, totalSize } from "./manifest.ts";
 import { checkLayout, describePlan, type Plan, planVersion } from "./plan.ts";
 import { ShellSession, StepError } from "./shell_session.ts";

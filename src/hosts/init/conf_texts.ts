@@ -82,7 +82,6 @@ export function closedSettings({ settings }: Pick<Plan, "settings">, old: Existi
   ]);
 }
 
-/** After a rollback, `init` would replace the ticks of a file without these lines. Nothing else reads them. */
 function mainNotes({ copiesServers }: { copiesServers: boolean }): string {
   return [
     "# docs/reference/configuration.md describes all keys. `masterd check-config` prints their values.",
@@ -91,8 +90,7 @@ function mainNotes({ copiesServers }: { copiesServers: boolean }): string {
     ...copiesServers
       ? ["# zoo.cfg repeats the ticks of the servers, which another service runs."]
       : [],
-    `# init-format: 3${copiesServers ? " existing-servers" : ""}\n`,
-  ].join("\n");
+  ].join("\n") + "\n";
 }
 
 export function differences(old: Settings, settings: Settings): Changes {

@@ -38,9 +38,16 @@ const HookFields = v.object({
   sparesDiskUsers: v.optional(Flag),
 });
 const Hook = named("a hook", v.custom<HookCall>((value) => v.is(HookFields, value)));
-export const Cleanup = Hook as v.GenericSchema<unknown, CleanupCall>;
+const CleanupFields = v.partial(HookFields, ["argv"]);
+export const Cleanup = named(
+  "a hook",
+  v.custom<CleanupCall>((value) => v.is(CleanupFields, value)),
+);
 
-/** The format requires a program, so units alone are sent and stored with `true`. A reader that rejects it stops no units. */
+/**
+ * Sends and stores a cleanup that has only units with the program `true`. The previous release rejects a cleanup without
+ * a program, and then stops no units.
+ */
 export function encodeCleanup<T extends { afterStop?: CleanupCall }>(owner: T): T {
   const { afterStop } = owner;
   return afterStop && !afterStop.argv
@@ -76,7 +83,7 @@ const ORDERS = [
     logMaxBytes: named("an integer of at least 1", v.pipe(Count, v.minValue(1))),
     logKept: Whole,
     stopSignal: v.optional(Signal as v.GenericSchema<unknown, Deno.Signal>),
-    /** Without it, a guard of another build may withhold the report "untracked". */
+    /** Only a guard of the previous release reads it, and withholds the report "untracked" without it. */
     reportsUntracked: v.optional(Flag),
     /** The command connects to this ensemble through a relay in the guard. */
     relay: v.optional(named<RelayedEnsemble>("an object with a quorum and a port", Relay)),

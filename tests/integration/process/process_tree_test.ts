@@ -40,7 +40,7 @@ Deno.test("a guard restores a mark that was reset, as su does", async () => {
 
 Deno.test("a guard reports a process that it cannot mark, and kills it nevertheless", async () => {
   await using guard = await TestGuard.start({ prefix: withoutCgroup });
-  await guard.run(`prlimit --locks=5 ${TITLED}; exec sleep 1000`, { reportsUntracked: true });
+  await guard.run(`prlimit --locks=5 ${TITLED}; exec sleep 1000`);
   const pids = await guard.pids("child");
   if ((await guard.report("ready")).cgroup === undefined) {
     assert.match((await guard.report("untracked")).reason!, /RLIMIT_LOCKS of its process/);

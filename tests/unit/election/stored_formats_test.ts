@@ -59,14 +59,6 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     encodeMaintenance([{ name: "a", since: "s", by: "u@h", reason: null }]),
     '{"format":1,"hosts":[{"name":"a","since":"s","by":"u@h","reason":null}]}',
   ],
-  "registration of a master that controls its program": [
-    encodeRegistration({
-      participant: "a:8081",
-      version: "0.1.0",
-      process: { pid: 7, startedAt: "now", controlsProgram: true },
-    }),
-    '{"participant":"a:8081","version":"0.1.0","pid":7,"startedAt":"now","controlsProgram":true}',
-  ],
   "registration with the boot of its host": [
     encodeRegistration({
       participant: "a:8081",
@@ -100,15 +92,10 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
     encodeRecord({ action: "read-save", sessions: ["17"], isForced: false }),
     '{"format":1,"action":"read-save","sessions":["17"],"isForced":false}',
   ],
-  "master that can read the last save": [
-    encodeRecord({ hasCommand: true, readsSave: true, replies: [] }),
-    '{"format":1,"hasCommand":true,"readsSave":true,"replies":[]}',
-  ],
   "reply with output": [
     encodeRecord({
       hasCommand: true,
       validationMs: 30_000,
-      showsOutput: true,
       replies: [{
         id: "i",
         session: "17",
@@ -118,7 +105,7 @@ const DOCUMENTS: Readonly<Record<string, [written: Uint8Array, stored: string]>>
         isLeader: true,
       }],
     }),
-    '{"format":1,"hasCommand":true,"validationMs":30000,"showsOutput":true,"replies":[{"id":"i",' +
+    '{"format":1,"hasCommand":true,"validationMs":30000,"replies":[{"id":"i",' +
     '"session":"17","outcome":"refused","message":"m","output":["o"],"isLeader":true}]}',
   ],
   "replies about the program": [

@@ -125,19 +125,6 @@ Deno.test("RollingRestart restarts standbys, then the leader after a switchover,
   ]);
 });
 
-Deno.test("RollingRestart names a disk that would stay mounted before any other problem, and also if forced", async () => {
-  const cluster = Object.assign(new FakeHosts(["leader", "standby", "unreachable"]), {
-    unknownDisks: () => Promise.resolve(["a.service pulls in b.mount"]),
-  });
-  await assert.rejects(cluster.restartAll(), /two hosts would mount that disk/);
-  assert.deepEqual(cluster.steps, []);
-  await cluster.rollingRestart({ isForced: true }).check();
-  assert.deepEqual(cluster.output.errors, [
-    "masterd: a.service pulls in b.mount",
-    "[WARN] a.service pulls in b.mount.",
-  ]);
-});
-
 Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failback", async () => {
   const cluster = new FakeHosts();
   cluster.inMaintenance = ["M3", "w1"];

@@ -78,6 +78,14 @@ Deno.test("the session file of 0.5.0 keeps sparesDiskUsers", () => {
   assert.deepEqual(JSON.parse(new TextDecoder().decode(encodeRecord(record))), JSON.parse(line));
 });
 
+Deno.test("a session file may have units without a program, but is written with one", () => {
+  const line =
+    '{"format":1,"quorum":"a:2181","workloads":[{"id":"a","afterStop":{"timeoutMs":2000,"units":["srv.mount"],"environment":{},"cwd":"/"}}]}\n';
+  const record = decodeRecord(new TextEncoder().encode(line))!;
+  assert.deepEqual(record.workloads[0]!.afterStop, JSON.parse(line).workloads[0].afterStop);
+  assert.match(new TextDecoder().decode(encodeRecord(record)), /"argv":\["true"\]/);
+});
+
 Deno.test("the drop-in files of 0.5.0 are current", () => {
   const gate = "/run/masterd-units/a.service/environment";
   const head = `# Listed in /conf
@@ -108,8 +116,11 @@ ConditionPathExists=!/run/masterd-units/a.service/closed
 
 Deno.test("a template is protected by the file and the link of 0.6.0", () => {
   const standIn = standInOf("a.b@.service");
-  assert.deepEqual([dropInPath(standIn), templateLinkPath(standIn)], [
-    "/etc/systemd/system/a.b@masterd-template.service.d/zz-masterd.conf",
-    "/etc/systemd/system/a.b@.service.d/zz-masterd-instances.conf",
-  ]);
+  assert.deepEqual(
+    [dropInPath(standIn), templateLinkPath(standIn)],
+    [
+      "/etc/systemd/system/a.b@masterd-template.service.d/zz-masterd.conf",
+      "/etc/systemd/system/a.b@.service.d/zz-masterd-instances.conf",
+    ],
+  );
 });
