@@ -5,11 +5,11 @@
 #        runtime.sh --version                     prints the supported version
 set -euo pipefail
 
-readonly SUPPORTED=2.9.6 LOCK_LIMIT_S=300
+readonly SUPPORTED=2.9.11 LOCK_LIMIT_S=300
 # Checksums of the binaries, so that the registry or its mirror does not have to be trusted.
 declare -rA SHA256=(
-  [2.9.6-x64]=bceb5b6a6239b0b010418406d8c77a508f67cf4337d94288f1c19fe71304aab0
-  [2.9.6-arm64]=d08d392418df53f4e6e88a08909c0e1bccbf9adcead7232df72b6ad6075ec416
+  [2.9.11-x64]=29322b3aac096ca2704b6b21f4e6fd69be21aff07d87a0d4191ff209563c038d
+  [2.9.11-arm64]=3310880878caa962b4d1cc16fdd4800518903ba3dbb294b448e96a45835333e1
   # Compiles for the base of denort_npm.sh, which cannot load what 2.9 writes.
   [2.6.8-x64]=8b254e08be2565f608a06bfde3f62f3aabbf8994712f0078c7a7f24bc8c46676
 )

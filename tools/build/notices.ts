@@ -4,18 +4,19 @@
  */
 import { formatComponents } from "./notices/components.ts";
 import { formatNotices } from "./notices/format.ts";
-import { npmComponents, runtimeComponents } from "./notices/sources.ts";
+import { findRuntime, npmComponents, runtimeComponents } from "./notices/sources.ts";
 import { jarComponents } from "./notices/jars.ts";
 
 const directory = await Deno.makeTempDir();
 try {
   const all = [...npmComponents(), ...jarComponents()];
-  for (const version of Deno.args) all.push(...runtimeComponents(version, directory));
+  const runtimes = Deno.args.map((version) => findRuntime(version, directory));
+  for (const runtime of runtimes) all.push(...runtimeComponents(runtime, directory));
   const components = [...Map.groupBy(all, ({ purl }) => purl).values()]
     .map((same) => ({ ...same[0]!, runtimes: same.flatMap(({ runtimes }) => runtimes) }))
     .sort((one, other) => one.purl < other.purl ? -1 : 1);
   await Deno.writeTextFile("third_party/components.tsv", formatComponents(components));
-  await Deno.writeTextFile("third_party/NOTICES", formatNotices(components));
+  await Deno.writeTextFile("third_party/NOTICES", formatNotices(components, runtimes));
 } finally {
   await Deno.remove(directory, { recursive: true });
 }

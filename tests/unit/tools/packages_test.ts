@@ -50,7 +50,8 @@ Deno.test("deno.json names the version of each package that a module imports", a
   const { specifiers } = JSON.parse(await read("deno.lock"));
   const { imports } = JSON.parse(await read("deno.json"));
   const named = Object.values<string>(imports).filter((target) => target.startsWith("npm:"));
-  assert.deepEqual(Object.keys(specifiers).sort(), named.sort());
+  const withoutPath = (specifier: string) => specifier.replace(/(?<=@[\d.]+)\/.*/, "");
+  assert.deepEqual(Object.keys(specifiers).sort(), named.map(withoutPath).sort());
 });
 
 Deno.test("the bundle of prom-client has the version of its deno.json (make prom-client)", async () => {

@@ -80,10 +80,24 @@ function packagesOf(
   });
 }
 
+/** A version of Deno, and the version of its crate from which the components are taken. */
+export interface Runtime {
+  readonly version: string;
+  readonly crateVersion: string;
+}
+
+/** Deno's releases reach npm before crates.io. Until then, the latest crate is the nearest one. */
+export function findRuntime(version: string, scratch: string): Runtime {
+  const info = run(["cargo", "info", "--quiet", "--color=never", "deno"], scratch);
+  const latest = /^version: (?:.*\(latest )?([\d.]+)/m.exec(info)![1]!;
+  const isAhead = version.localeCompare(latest, "en", { numeric: true }) > 0;
+  return { version, crateVersion: isAhead ? latest : version };
+}
+
 /** What Deno links on Linux, according to the Cargo.lock of its crate. `scratch` is a directory for downloads. */
-export function runtimeComponents(version: string, scratch: string): LicensedComponent[] {
-  run(["cargo", "info", "--quiet", `deno@${version}`], scratch);
-  const deno = crateDirectory(`deno-${version}`);
+export function runtimeComponents(runtime: Runtime, scratch: string): LicensedComponent[] {
+  run(["cargo", "info", "--quiet", `deno@${runtime.crateVersion}`], scratch);
+  const deno = crateDirectory(`deno-${runtime.crateVersion}`);
   const targets = ["x86_64", "aarch64"].map((machine) => `--target=${machine}-unknown-linux-gnu`);
   const options = [
     "--quiet",
@@ -98,7 +112,7 @@ export function runtimeComponents(version: string, scratch: string): LicensedCom
     const directory = crateDirectory(`${name}-${version}`);
     const authors = /^authors = \[(.*?)\]$/ms.exec(read(directory, "Cargo.toml"))?.[1] ?? "";
     return {
-      purl: `pkg:cargo/${name}@${encodeURIComponent(version!)}`,
+      purl: `pkg:cargo/${name}@${encodeURIComponent(name === "deno" ? runtime.version : version!)}`,
       license: license!.replace(/ *\/ */g, " OR "),
       authors: [...authors.matchAll(/^\s*"(.+?)(?: *<.*?)?"/gm)].map(([, author]) => author!),
       texts: name === "deno" ? [denoLicense(scratch)] : licenseFiles(directory),
@@ -108,7 +122,7 @@ export function runtimeComponents(version: string, scratch: string): LicensedCom
   return [...crates, ...embeddedLibraries({ deno, v8 })].map((component) => ({
     authors: [],
     ...component,
-    runtimes: [version],
+    runtimes: [runtime.version],
   }));
 }
 
