@@ -38,6 +38,13 @@ const modeOf = (home: Installation, name: string): number =>
 const initLocal = (port: number): string =>
   `init localhost:${freePort()} --skip-checks --no-workers --failover-time 30s --zookeeper-port ${port} --storage-dir zookeeper:`;
 
+/** Java 24 and newer would warn of Netty, which a server loads for TLS. */
+async function assertNoWarningOfJava(home: Installation): Promise<void> {
+  const logs = (await home.files(home.path("log"))).filter((name) => name.includes("-zookeeper-"));
+  assert.notDeepEqual(logs, []);
+  for (const name of logs) assert.doesNotMatch(read(home, `log/${name}`), /^WARNING:|VM warning/m);
+}
+
 async function assertSameStatusWithoutKey(home: Installation): Promise<void> {
   await cp(home.path("conf"), home.path("keyless"), { recursive: true });
   await Deno.remove(home.path("keyless/zookeeper.pem"));
@@ -173,6 +180,7 @@ Deno.test("a secure server serves only the services with its current key", async
   );
   await masterd(first, "start-cluster --wait=100");
   await masterd(first, "state put entry conf/masters");
+  await assertNoWarningOfJava(first);
   await assertSameStatusWithoutKey(first);
   await assertRunsAsInManual(first);
   await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:r,x509:CN=masterd:cdrwa");

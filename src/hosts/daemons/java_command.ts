@@ -1,4 +1,5 @@
 /** The command line of the Java that runs Apache ZooKeeper. */
+import { join } from "node:path";
 import { EXIT_CONFIGURATION } from "../../base/exit_codes.ts";
 import type { Environment } from "../../config/environment.ts";
 import { type ApacheCopy, findJava } from "../../zookeeper_daemon/apache_choice.ts";
@@ -19,6 +20,9 @@ const LOG_OPTIONS = [
 /** With its default, ZooKeeper 3.9 refuses logins with a password, and servers do not verify each other's names. */
 const FIPS_OPTION = "-Dzookeeper.fips-mode=";
 
+/** From this version on, Java warns when Netty loads a native library or uses sun.misc.Unsafe. */
+const FIRST_WARNING_JAVA = 24;
+
 /** Java with all options of a server. */
 export async function javaCommand(
   copy: ApacheCopy,
@@ -31,17 +35,40 @@ export async function javaCommand(
     });
   }
   const setsFips = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS].join().includes(FIPS_OPTION);
+  const java = await findJava(environment);
   return [
     // Java decodes paths with the encoding of the locale, which may be unset in a call over SSH.
     ...["env", "LC_ALL=C.UTF-8"],
     ...Object.entries(MALLOC_DEFAULTS).map(([name, own]) => `${name}=${environment[name] || own}`),
-    await findJava(environment),
+    java,
     ...memoryOptions(environment),
+    ...await accessOptions(java, environment),
     ...LOG_OPTIONS,
     ...copy.shipped && !setsFips ? [`${FIPS_OPTION}false`] : [],
     ...options,
     ...JVMFLAGS?.match(/\S+/g) ?? [],
   ];
+}
+
+/** Allows what older versions of Java allow without a warning. Java 8 and 11 would refuse the first option. */
+export async function accessOptions(java: string, environment: Environment): Promise<string[]> {
+  if ((await versionOf(java) ?? 0) < FIRST_WARNING_JAVA) return [];
+  const { JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS } = environment;
+  const own = [JVMFLAGS, JDK_JAVA_OPTIONS, JAVA_TOOL_OPTIONS].join(" ");
+  return [
+    "--enable-native-access=ALL-UNNAMED",
+    // The property behind --sun-misc-unsafe-memory-access. A Java that drops this option or value would refuse it.
+    ...own.includes("-unsafe-memory-access") ? [] : ["-Dsun.misc.unsafe.memory.access=allow"],
+  ];
+}
+
+/** The first number of the version in the file `release` of Java's home, which saves a start of Java. */
+async function versionOf(java: string): Promise<number | undefined> {
+  const release = await Deno.realPath(java)
+    .then((path) => Deno.readTextFile(join(path, "../../release")))
+    .catch(() => "");
+  const version = /^JAVA_VERSION="(\d+)/m.exec(release)?.[1];
+  return version === undefined ? undefined : Number(version);
 }
 
 /**
