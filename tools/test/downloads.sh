@@ -6,6 +6,7 @@ readonly EXTRA JAVA_SOURCES=tests/interop_extra/java
 readonly KERBEROS=(/usr/sbin/krb5kdc=krb5-kdc /usr/sbin/kadmin.local=krb5-admin-server kinit=krb5-user)
 readonly SPARK_VERSION=4.0.1 PATRONI_VERSION=4.1.5 MINIO_VERSION=v0.0.0-20260212201848-7aac2a2c5b7c MOTO_VERSION=5.2.5
 readonly NATIVE_VERSION=7.4.2 KAZOO_VERSION=2.11.0 GO_ZK_VERSION=v1.0.4 ZOOKEEPER_VERSIONS=(3.4.14 3.5.10 3.9.3)
+readonly NEXT_ZOOKEEPER_VERSION=3.10.0
 
 # The command fills `work/result`, which is then renamed, so that an interrupted download is not used.
 download() { # NAME COMMAND...
@@ -126,6 +127,13 @@ need_zookeeper_releases() {
   for version in "${ZOOKEEPER_VERSIONS[@]}"; do
     download "zookeeper/${version%.*}" fetch_jars zookeeper_pom.xml lib "-Dzookeeper.version=${version}"
   done
+}
+
+need_next_zookeeper() {
+  local name="zookeeper/${NEXT_ZOOKEEPER_VERSION}"
+  need_apt java=default-jre-headless ssh=openssh-client /usr/sbin/sshd=openssh-server ip=iproute2
+  download "${name}" fetch_jars zookeeper_pom.xml lib "-Dzookeeper.version=${NEXT_ZOOKEEPER_VERSION}" -Poptional
+  export ZOOKEEPER_HOME="${EXTRA}/${name}"
 }
 
 build_native_client() {

@@ -22,4 +22,28 @@
       <version>1.1.10.5</version>
     </dependency>
   </dependencies>
+  <profiles>
+    <!-- Since 3.10, Netty and the logger are optional dependencies. TLS needs Netty. -->
+    <profile>
+      <id>optional</id>
+      <dependencies>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-handler</artifactId>
+          <version>4.1.142.Final</version>
+        </dependency>
+        <dependency>
+          <groupId>io.netty</groupId>
+          <artifactId>netty-transport-native-epoll</artifactId>
+          <version>4.1.142.Final</version>
+          <classifier>linux-x86_64</classifier>
+        </dependency>
+        <dependency>
+          <groupId>org.slf4j</groupId>
+          <artifactId>slf4j-simple</artifactId>
+          <version>2.0.13</version>
+        </dependency>
+      </dependencies>
+    </profile>
+  </profiles>
 </project>
