@@ -32,6 +32,8 @@ export interface SessionSource {
   readonly heartbeatListeners?: Set<HeartbeatListener>;
   /** The last evidence that another master served in failsafe mode, on the clock of monotonicNow(). */
   readonly failsafeServedAt?: () => number;
+  /** Why the last attempt to connect has failed. The state of the connection has only its text. */
+  readonly lastError?: () => Error | undefined;
 }
 
 /** Keeps a master out of an election that is not known to be that of its cluster. */

@@ -45,6 +45,7 @@ export {
   orGone,
   type RefusalKind,
   RefusedError,
+  SilenceError,
   ZkError,
   type ZkErrorCode,
 } from "./client/errors.ts";

@@ -1,4 +1,4 @@
-import { isZkError, retryOnConnectionLoss, type ZooKeeper } from "#zookeeper";
+import { isZkError, retryOnConnectionLoss, SilenceError, type ZooKeeper } from "#zookeeper";
 import { abandonAfter } from "../../base/async/abortable.ts";
 import type { Configuration, ZooKeeperConfiguration } from "../../config/configuration.ts";
 import { openHighAvailabilityServices } from "../../coordination/open.ts";
@@ -57,9 +57,9 @@ export class ElectionSource implements AsyncDisposable {
 
   /** Whether there is no session only because no server has answered in time. Waiting does not help after a refusal. */
   get isAwaitingAnswer(): boolean {
-    const connection = this.#services?.connection.value;
-    if (connection?.kind !== "connecting") return false;
-    return connection.lastError?.includes("did not respond") ?? true;
+    if (this.#services?.connection.value.kind !== "connecting") return false;
+    const error = this.#services.zookeeper?.lastError?.();
+    return error === undefined || error instanceof SilenceError;
   }
 
   /** Rejects only with the signal's reason. */

@@ -67,6 +67,9 @@ export class RefusedError extends Error {
   }
 }
 
+/** A server has not responded within the time limit of an attempt to connect. */
+export class SilenceError extends Error {}
+
 /** An invalid path or connect string. */
 export class InvalidArgumentError extends Error {
   /** The name of this class. */

@@ -2,7 +2,7 @@ import { monotonicNow } from "../../base/clock.ts";
 import type { AuthenticationChannel } from "./authentication.ts";
 import { formatServer, type Server } from "./connect_string.ts";
 import { Connection, type FrameLimits, type Notification } from "./connection.ts";
-import { RefusedError } from "./errors.ts";
+import { RefusedError, SilenceError } from "./errors.ts";
 import { NEW_SESSION } from "./session_options.ts";
 import type { ExplainClose, OpenSocket, ResolveHost } from "./transport.ts";
 import type { WatchTable } from "./watches.ts";
@@ -35,13 +35,13 @@ export interface OpenedConnection {
 }
 
 /** The ConnectRequest was sent and may have reached the server, but no response was received. */
-export class NoResponseError extends Error {
+export class NoResponseError extends SilenceError {
   override name = "NoResponseError";
 }
 
 /** Why a step of an attempt to connect was given up. */
 export function silenceError(server: Server, ms: number): Error {
-  return new Error(`Server ${formatServer(server)} did not respond within ${ms} ms`);
+  return new SilenceError(`Server ${formatServer(server)} did not respond within ${ms} ms`);
 }
 
 /**
