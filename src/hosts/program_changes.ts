@@ -10,12 +10,14 @@ import type { Configuration } from "../config/configuration.ts";
 import { KEYS } from "../config/keys.ts";
 import { localHostTest } from "../config/local_host.ts";
 import { inquiryOptions, openZooKeeper } from "../coordination/command_session.ts";
+import { electedMasters } from "../diagnosis/collect/configured_cluster.ts";
 import { parsePlace } from "../diagnosis/collect/master_snapshot.ts";
 import { findMaintenance, readMaintenance } from "../election/maintenance.ts";
 import { forgetMoves } from "../election/move_record.ts";
 import { endCoolDowns, type InquiryOptions, validateOn } from "../election/program/inquiries.ts";
 import { readProgramStop, replyText } from "../election/program/records.ts";
 import { type Masters, readMasters } from "../election/program/requests.ts";
+import { connect } from "../net/connect.ts";
 import { hostKey } from "../net/locality.ts";
 import { mayServe } from "../switchover/program_check.ts";
 import { askStatus } from "../switchover/target_check.ts";
@@ -26,6 +28,7 @@ type Cluster = Masters & InquiryOptions & { isUp: boolean };
 
 /** For everything except the validation. */
 const LIMIT_MS = 30_000;
+const CONNECT_LIMIT_MS = 2000;
 
 /** Why the masters that could lead next would not start the program. */
 export function validateSuccessors(
@@ -112,8 +115,9 @@ export async function afterDeployment(
 ): Promise<void> {
   const { highAvailability: { mode }, jobmanager: { command } } = configuration;
   if (mode.kind !== "zookeeper" || command === undefined) return;
-  // The first deployment precedes the start of ZooKeeper.
-  if (!(await ifReachable(configuration, readMasters, signal))?.all.length) return;
+  // The first deployment precedes the start of ZooKeeper. If masters run, it gets more time, and its failure a warning.
+  const masters = await ifReachable(configuration, readMasters, signal);
+  if (masters ? masters.all.length === 0 : !await hasListeningMaster(configuration, signal)) return;
   const isLocal = localHostTest();
   await withMasters(configuration, async (zk, cluster) => {
     // A rollback leaves the rejected files on this host, so the others should go first.
@@ -136,9 +140,28 @@ export async function afterDeployment(
   }, signal).catch((error) => {
     signal.throwIfAborted();
     output.printError(
-      `[WARN] Cannot tell the masters about the new files: ${describeError(error)}`,
+      `[WARN] Cannot tell the masters about the new files${
+        command.validate ? ", so these were not validated" : ""
+      }: ${describeError(error)}`,
     );
   });
+}
+
+/** The kernel accepts a connection also for a master that is too busy to answer. */
+async function hasListeningMaster(
+  configuration: Configuration,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const masters = await electedMasters(configuration);
+  const limit = { act: "Connecting", timeoutMs: CONNECT_LIMIT_MS, signal };
+  const attempts = masters.flatMap(({ host: hostname, ports }) =>
+    ports.map((port) =>
+      abandonAfter(async (signal) => (await connect({ hostname, port }, { signal })).close(), limit)
+    )
+  );
+  const results = await Promise.allSettled(attempts);
+  signal.throwIfAborted();
+  return results.some(({ status }) => status === "fulfilled");
 }
 
 /** Undefined if the cluster does not use ZooKeeper. */
