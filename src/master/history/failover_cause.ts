@@ -72,13 +72,16 @@ export async function causeOf(
   if (isGap) return "unknown";
   if (newest.ending !== null) return newest.ending;
   if (newest.process === null) return "unknown";
-  try {
-    return causeFromStatus(newest.process, (await ask(newest, { signal })).status, {
-      followsOutage,
-    });
-  } catch (error) {
-    signal.throwIfAborted();
-    return causeFromError(error);
+  for (let isFirst = true;; isFirst = false) {
+    try {
+      const { status } = await ask(newest, { signal });
+      return causeFromStatus(newest.process, status, { followsOutage });
+    } catch (error) {
+      signal.throwIfAborted();
+      const cause = causeFromError(error);
+      // The guard can close the session of a killed master before the kernel has closed its port. That resets a request.
+      if (cause !== "unknown" || !isFirst) return cause;
+    }
   }
 }
 

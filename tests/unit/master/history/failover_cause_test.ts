@@ -78,6 +78,15 @@ Deno.test("causeOf() returns unknown if there is no evidence", async () => {
   }
 });
 
+Deno.test("causeOf() asks again if the port of a killed master closes during the request", async () => {
+  const errors = [new Deno.errors.ConnectionReset(), new Deno.errors.ConnectionRefused()];
+  const ask = () => Promise.reject(errors.shift());
+  assert.equal(
+    await causeOf({ newest: led("7"), predecessor: undefined }, { ask, signal }),
+    "crashed",
+  );
+});
+
 Deno.test("causeOf() rejects when its signal aborts", async () => {
   const stop = new AbortController();
   const ask = () => {
