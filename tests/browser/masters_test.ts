@@ -1,12 +1,17 @@
 import assert from "node:assert/strict";
 import type { BrowserPage } from "./browser_page.ts";
-import { SHORT_SESSION } from "../support/daemons/local_cluster.ts";
+import { LONG_SESSION_MS, SHORT_SESSION } from "../support/daemons/local_cluster.ts";
 import { stateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
 import { Chromium } from "./chromium.ts";
 
 Deno.test("the open page of a standby shows the new leader after the old one is killed", async () => {
-  await using cluster = await stateCluster(SHORT_SESSION);
+  // The guard of the command closes the session. With a short one, a stall could end the term before the kill.
+  await using cluster = await stateCluster(
+    `high-availability.zookeeper.client.session-timeout: ${LONG_SESSION_MS} ms
+masterd.jobmanager.command: sleep 600
+`,
+  );
   const [first, second] = cluster.ports;
   const leader = cluster.master(first);
   await cluster.untilStatus(first, ({ role }) => role === "leader");

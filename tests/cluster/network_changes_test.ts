@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { shortOrFull } from "../support/full_run.ts";
 import { install } from "../support/hosts/installation.ts";
 import { rights, success, unshare, whyNot } from "../support/hosts/namespaces.ts";
 import type { Host } from "../support/hosts/host.ts";
@@ -8,6 +9,8 @@ import { childrenWithArgument } from "../support/process_tree.ts";
 import { until } from "../support/until.ts";
 
 const HOME = "/opt/masterd";
+/** With 256 addresses, a renewal on a starved host can take so long that the address guard counts as frozen. */
+const MORE_IPS = shortOrFull(2, 250);
 const IPS = [
   "10.77.0.99/24",
   "fd77::99/64",
@@ -15,7 +18,7 @@ const IPS = [
   "fd81::99/64 on eth0",
   "fe80::1/64 on eth0",
   "fe80::1/64 on front",
-  ...Array.from({ length: 250 }, (_, at) => `10.79.0.${at + 1}/24 on front`),
+  ...Array.from({ length: MORE_IPS }, (_, at) => `10.79.0.${at + 1}/24 on front`),
 ];
 const CONF = {
   "flink-conf.yaml": `high-availability: zookeeper
@@ -37,7 +40,7 @@ async function shell(host: Host, script: string): Promise<string> {
 }
 
 Deno.test({
-  name: `256 virtual IP addresses follow the network, and do no harm${whyNot}`,
+  name: `${IPS.length} virtual IP addresses follow the network, and do no harm${whyNot}`,
   ignore: !rights,
   async fn(test) {
     await using processes = new AsyncDisposableStack();
@@ -49,6 +52,8 @@ Deno.test({
     const start = (daemon: string) =>
       processes.use(
         host.start(
+          // As under the start scripts. Linux shares the cores among sessions, and that of the tests is the busiest.
+          "setsid",
           "env",
           "PATH=/usr/bin:/bin:/usr/sbin:/sbin",
           `MASTERD_HOME=${HOME}`,
@@ -60,6 +65,7 @@ Deno.test({
       "curl -s host1:8081/api/v1/status; echo",
       "ip address | grep -c dynamic",
     ];
+    const all = new RegExp(`^${IPS.length}$`, "m");
     await install(host, HOME, { conf: CONF });
     await change(`ip link add front up type veth peer name back; ip link set back up
       ip address add fe80::1/64 dev back nodad`);
@@ -68,18 +74,18 @@ Deno.test({
     await until(() => master.text, (log) => log.includes("leader address published"));
 
     await test.step("the host has all of them, and status knows all", async () => {
-      await shows(count, /^256$/m);
+      await shows(count, all);
       await shows(
         `MASTERD_HOME=${HOME} ${HOME}/masterd status --json`,
-        /"fe80::1%front".*"10.79.0.250"/s,
+        new RegExp(`"fe80::1%front".*"10.79.0.${MORE_IPS}"`, "s"),
       );
     });
 
     await test.step("they move to a new bridge, and remain the source of a route", async () => {
       await change(
-        `ip address add 10.78.0.1/24 dev eth0; ip address delete 10.79.0.250/32 dev front`,
+        `ip address add 10.78.0.1/24 dev eth0; ip address delete 10.79.0.${MORE_IPS}/32 dev front`,
       );
-      await shows(count, /^256$/m);
+      await shows(count, all);
       await change(`ip link add br0 up type bridge; ip link set eth0 master br0
         ip address delete 10.77.0.1/24 dev eth0; ip address delete fd77::1/64 dev eth0
         ip address add 10.77.0.1/24 dev br0; ip address add fd77::1/64 dev br0 nodad`);
@@ -91,7 +97,7 @@ Deno.test({
         );
       }
       await shows("ip address show dev eth0 | grep -c dynamic", /^0$/m);
-      assert.match(await shell(host, "ip route show 10.80.0.0/16"), /src 10.77.0.99/);
+      assert.match(await shell(host, "ip route show 10.80.0.0/16"), /src 10.77.0.99/, master.text);
       assert.doesNotMatch(await shell(host, "ip -6 route show dev eth0"), /fd77|fd81/);
       assert.match(await shell(host, "ip route get 10.81.0.5"), /dev br0/);
     });

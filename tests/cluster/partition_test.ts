@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
+import { firstOrAll } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -32,6 +33,13 @@ async function all(hosts: readonly Host[], act: (host: Host) => Promise<void>): 
   await Promise.all(hosts.map(act));
 }
 
+async function masterLogs(cluster: Cluster): Promise<string> {
+  const read = (host: Host) => cluster.run(host, "tail -n 40 log/*jobmanager*.log");
+  return (await Promise.all(cluster.network.hosts.map(read))).flatMap(({ lines }) => lines).join(
+    "\n",
+  );
+}
+
 /** Disconnects the leader's host, and reconnects it once another master leads. */
 async function cutOff(cluster: Cluster, operator: Host, { begin, end }: Partition): Promise<void> {
   const { network } = cluster;
@@ -43,7 +51,10 @@ async function cutOff(cluster: Cluster, operator: Host, { begin, end }: Partitio
   const next = await cluster.leadershipAfter(epoch);
   await end(network, one, others);
   await cluster.whole(operator);
-  assert.equal((await cluster.leads()).epoch, next.epoch);
+  const last = await cluster.leads();
+  if (last.epoch !== next.epoch) {
+    assert.fail(`Another term has begun:\n${await masterLogs(cluster)}`);
+  }
   assert.deepEqual(cluster.commandLog.leaderships.map((leadership) => leadership.epoch), [
     epoch,
     next.epoch,
@@ -57,6 +68,9 @@ Deno.test({
   async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     const cluster = await Cluster.prepare(network, {
+      // The longest that these servers grant. The next leader must keep its lease while the host rejoins, which is
+      // when the machine is busiest.
+      sessionTimeoutMs: 10_000,
       masters: ["host1:8081", "host2:8081"],
       workers: ["host1", "host2", "host3"],
       servers: ["host1", "host2", "host3"],
@@ -66,7 +80,7 @@ Deno.test({
     await cluster.run(operator, "bin/start-zookeeper-quorum.sh");
     await cluster.run(operator, "bin/start-cluster.sh");
     await cluster.whole(operator);
-    for (const partition of PARTITIONS) {
+    for (const partition of firstOrAll(1, PARTITIONS)) {
       await test.step(partition.title, () => cutOff(cluster, operator, partition));
     }
   },

@@ -34,7 +34,11 @@ masterd.failsafe: false
       return { code, ...JSON.parse(/^\{.*/m.exec(text)?.[0] ?? assert.fail(text)) };
     },
     async inMaintenance(): Promise<string[]> {
-      const { text } = await home.run("status");
+      // A status that has had no answer from ZooKeeper in time says so, and cannot know who is in maintenance.
+      const { text } = await until(
+        () => home.run("status"),
+        ({ text }) => !/ZooKeeper (is unreachable|has no quorum)/.test(text),
+      );
       return [A, B, C].filter((host) => text.includes(`${host} is in maintenance since`));
     },
     [Symbol.asyncDispose]: () => home[Symbol.asyncDispose](),

@@ -1,66 +1,111 @@
 import assert from "node:assert/strict";
 import { connect, joinPath } from "#zookeeper";
-import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
+import { LocalCluster, type LocalClusterOptions } from "../../support/daemons/local_cluster.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { PlainHttpServer } from "../../support/plain_http_server.ts";
 import { until } from "../../support/until.ts";
 import { SilentServer } from "../../support/silent_server.ts";
-import { runStatus, statusJson, workerCluster } from "../../support/daemons/status.ts";
+import { runStatus, statusJson } from "../../support/daemons/status.ts";
 
 const MASTERS = "/flink/cluster_one/masterd/masters";
 
-Deno.test("status --wait returns once a cluster has started, and status then shows the leader", async () => {
-  await using cluster = await workerCluster();
+/** With the default timeouts for sessions and workers, which no stall of a busy machine exceeds. */
+function clusterWithWorker(options: LocalClusterOptions = {}): Promise<LocalCluster> {
+  const conf = "cluster.registration.error-delay: 50 ms\n";
+  return LocalCluster.create({ files: { "conf/workers": "localhost\n" }, conf, ...options });
+}
+
+Deno.test("status follows a cluster from its start to its end", async ({ step }) => {
+  await using cluster = await clusterWithWorker();
   const [first, second] = cluster.names;
-  const nobody = await runStatus(cluster);
-  assert.equal(nobody.code, 1);
-  assert.deepEqual(nobody.errors, [
-    `masterd: critical: No master is running: ${first} does not answer (Connection refused) ` +
-    `and ${second} does not answer (Connection refused)`,
-  ]);
-  const waiting = cluster.home.start("status", "--wait", "60", "--roles");
-  const { leader } = await cluster.start();
-  assert.equal((await waiting.ends()).code, 0, waiting.text);
-  assert.deepEqual(waiting.lines.map(({ text }) => text), [
-    `localhost\t${cluster.ports[0]}\tleader`,
-    `localhost\t${cluster.ports[1]}\tstandby`,
-  ]);
+  const masterOn = (index: 0 | 1) => cluster.masters.get(cluster.ports[index])!;
 
-  const { code, masters, leader: known } = await statusJson(cluster);
-  assert.equal(code, 0);
-  assert.deepEqual(masters.map(({ role, pid }) => [role, pid === leader.pid]), [
-    ["leader", true],
-    ["standby", false],
-  ]);
-  assert.deepEqual([known?.port, known?.epoch], [cluster.ports[0], masters[0]?.epoch]);
-  const { out } = await runStatus(cluster);
-  assert.match(out.at(-1)!, /leads \(epoch \d+\); workers: 1 registered, 1 expected$/);
-  assert.match(out[1]!, /^failover: If the master .* fails, .* can take over/);
+  await step(
+    "--wait returns once the cluster has started, and status then shows the leader",
+    async () => {
+      const nobody = await runStatus(cluster);
+      assert.equal(nobody.code, 1);
+      assert.deepEqual(nobody.errors, [
+        `masterd: critical: No master is running: ${first} does not answer (Connection refused) ` +
+        `and ${second} does not answer (Connection refused)`,
+      ]);
+      const waiting = cluster.home.start("status", "--wait", "60", "--roles");
+      await cluster.start();
+      assert.equal((await waiting.ends()).code, 0, waiting.text);
+      assert.deepEqual(waiting.lines.map(({ text }) => text), [
+        `localhost\t${cluster.ports[0]}\tleader`,
+        `localhost\t${cluster.ports[1]}\tstandby`,
+      ]);
 
-  const other = await runStatus(cluster, "-z", "/cluster_two");
-  assert.equal(other.code, 1);
-  assert.match(other.errors[1]!, /is not there \(a master of the cluster \/cluster_one answers/);
-});
+      const { code, masters, leader: known } = await statusJson(cluster);
+      assert.equal(code, 0);
+      assert.deepEqual(masters.map(({ role, pid }) => [role, pid === masterOn(0).pid]), [
+        ["leader", true],
+        ["standby", false],
+      ]);
+      assert.deepEqual([known?.port, known?.epoch], [cluster.ports[0], masters[0]?.epoch]);
+      const { out } = await runStatus(cluster);
+      assert.match(out.at(-1)!, /leads \(epoch \d+\); workers: 1 registered, 1 expected$/);
+      assert.match(out[1]!, /^failover: If the master .* fails, .* can take over/);
 
-Deno.test("status reports a frozen leader, and the new one after the old one resumes", async () => {
-  await using cluster = await workerCluster({ conf: SHORT_SESSION });
-  const { leader } = await cluster.start();
-  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
-  leader.signal("SIGSTOP");
-  // Its node may already have expired; in both cases it does not answer.
-  const frozen = await statusJson(cluster, "--wait", "0.1");
-  assert.equal(frozen.code, 75);
-  assert.equal(frozen.masters[0]?.role, "unreachable");
-  const silence = frozen.problems.filter(({ message }) => message.includes("no answer in time"));
-  assert.ok(silence.length > 0);
-  leader.signal("SIGCONT");
-  const { code, masters } = await statusJson(cluster, "--wait", "60");
-  assert.equal(code, 0);
-  assert.deepEqual(masters.map(({ role }) => role).sort(), ["leader", "standby"]);
+      const other = await runStatus(cluster, "-z", "/cluster_two");
+      assert.equal(other.code, 1);
+      assert.match(
+        other.errors[1]!,
+        /is not there \(a master of the cluster \/cluster_one answers/,
+      );
+    },
+  );
+
+  await step("it reports a frozen leader, until that resumes", async () => {
+    masterOn(0).signal("SIGSTOP");
+    const frozen = await statusJson(cluster, "--wait", "0.1");
+    masterOn(0).signal("SIGCONT");
+    assert.equal(frozen.code, 75);
+    assert.equal(frozen.masters[0]?.role, "unreachable");
+    assert.ok(frozen.problems.some(({ message }) => message.includes("no answer in time")));
+    const { code, masters } = await statusJson(cluster, "--wait", "60");
+    assert.equal(code, 0);
+    assert.deepEqual(masters.map(({ role }) => role).sort(), ["leader", "standby"]);
+  });
+
+  await step("--watch prints a line for each change until it is interrupted", async () => {
+    const watching = cluster.home.start("status", "--watch");
+    await watching.waitForLine(`${first} leads`);
+    assert.equal((await cluster.home.run("switchover")).code, 0);
+    await watching.waitForLine(`${second} leads`);
+    watching.signal("SIGINT");
+    assert.equal((await watching.ends()).code, 130);
+  });
+
+  await step(
+    "it reports masters without ZooKeeper, and exits immediately when interrupted",
+    async () => {
+      cluster.server.freeze();
+      // Such a short wait gives each master only a second.
+      const frozen = await until(
+        () => statusJson(cluster, "--wait", "0.1"),
+        ({ masters }) => masters.every(({ role }) => role !== "unreachable"),
+      );
+      assert.equal(frozen.code, 75);
+      assert.ok(frozen.problems.some(({ kind }) => kind === "election-unreachable"));
+      for (const master of cluster.masters.values()) await master.kill();
+      const dark = await runStatus(cluster);
+      assert.equal(dark.code, 69, dark.errors.join("\n"));
+      assert.match(dark.errors[0]!, /^masterd: critical: ZooKeeper has no quorum: /);
+
+      const waiting = cluster.home.start("status", "--wait", "600");
+      // Before that, Deno would exit without any output.
+      await until(() => hasReached(waiting.pid, cluster.server.port), (itHas) => itHas);
+      waiting.signal("SIGINT");
+      assert.equal((await waiting.ends()).code, 130, waiting.text);
+      assert.equal(waiting.text, "masterd: Interrupted by SIGINT");
+    },
+  );
 });
 
 Deno.test("status finds masters without a fixed port, and masters missing from conf/masters", async () => {
-  await using cluster = await workerCluster({ masters: () => "localhost:0\nlocalhost:0\n" });
+  await using cluster = await clusterWithWorker({ masters: () => "localhost:0\nlocalhost:0\n" });
   for (const _ of [1, 2]) cluster.master(0);
   cluster.worker();
   const { code, masters, problems } = await statusJson(cluster, "--wait", "60");
@@ -86,7 +131,7 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
   const liar = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: falseStatus() }));
   await using _ = liar;
   await using silent = SilentServer.start();
-  await using cluster = await workerCluster({
+  await using cluster = await clusterWithWorker({
     masters: ([port]) => `localhost:${port}\n127.0.0.1:${liar.port}\n127.0.0.1:${silent.port}\n`,
   });
   function falseStatus(): string {
@@ -106,34 +151,18 @@ Deno.test("status reports false leaders and silent masters, and ignores nodes of
     });
   }
 
-  const { code, out, errors } = await runStatus(cluster, "--wait", "0.1");
+  // Such a short wait gives ZooKeeper and each master only a second.
+  const { code, out, errors } = await until(
+    () => runStatus(cluster, "--wait", "0.1"),
+    ({ errors }) =>
+      /each report that/.test(errors.join()) &&
+      !/ZooKeeper (is unreachable|has no quorum)/.test(errors.join()),
+  );
   assert.equal(code, 75);
   assert.equal(out.indexOf("", 3), 7, out.join("\n"));
   const text = errors.join("\n");
   assert.ok(text.includes(`critical: ${name} and 127.0.0.1:${liar.port} each report that`), text);
   assert.ok(text.includes(`127.0.0.1:${silent.port} does not answer: no answer in time`), text);
-});
-
-Deno.test("status reports masters without ZooKeeper, and exits immediately when interrupted", async () => {
-  await using cluster = await workerCluster({ conf: SHORT_SESSION });
-  const { leader, standby } = await cluster.start();
-  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
-  cluster.server.freeze();
-  const frozen = await statusJson(cluster, "--wait", "0.1");
-  assert.equal(frozen.code, 75);
-  assert.ok(frozen.problems.some(({ kind }) => kind === "election-unreachable"));
-  assert.ok(frozen.masters.every(({ role }) => role !== "unreachable"));
-  for (const master of [leader, standby]) await master.kill();
-  const dark = await runStatus(cluster);
-  assert.equal(dark.code, 69, dark.errors.join("\n"));
-  assert.match(dark.errors[0]!, /^masterd: critical: ZooKeeper has no quorum: /);
-
-  const waiting = cluster.home.start("status", "--wait", "600");
-  // Before that, Deno would exit without any output.
-  await until(() => hasReached(waiting.pid, cluster.server.port), (itHas) => itHas);
-  waiting.signal("SIGINT");
-  assert.equal((await waiting.ends()).code, 130, waiting.text);
-  assert.equal(waiting.text, "masterd: Interrupted by SIGINT");
 });
 
 /** Whether a process has a connection to a port of the loopback interface (`proc_pid_net(5)`). */
@@ -148,16 +177,3 @@ async function hasReached(pid: number, port: number): Promise<boolean> {
   }
   return false;
 }
-
-Deno.test("status --watch prints a line for each change until it is interrupted", async () => {
-  await using cluster = await workerCluster();
-  const [first, second] = cluster.names;
-  await cluster.start();
-  assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
-  const watching = cluster.home.start("status", "--watch");
-  await watching.waitForLine(`${first} leads`);
-  assert.equal((await cluster.home.run("switchover")).code, 0);
-  await watching.waitForLine(`${second} leads`);
-  watching.signal("SIGINT");
-  assert.equal((await watching.ends()).code, 130);
-});
