@@ -21,7 +21,12 @@ import { checkLocalServers, type LocalCall } from "./local_servers.ts";
 
 type ServerFacts = Pick<
   ClusterSnapshot,
-  "serverProblems" | "remoteServerProblems" | "localServerNotes" | "closedPorts" | "nameProblems"
+  | "serverProblems"
+  | "remoteServerProblems"
+  | "localServerNotes"
+  | "omissions"
+  | "closedPorts"
+  | "nameProblems"
 >;
 type Call = LocalCall & { commandOf?: typeof masterdCommand };
 type Answer = { problem?: string; note?: string };
@@ -33,7 +38,7 @@ export async function checkServers(
 ): Promise<ServerFacts> {
   const { context, configuration, signal } = call;
   const operation = operationFor(context, { configuration, signal });
-  const [cluster, { serverProblems, localServerNotes = [] }, repeated, answers] = await Promise.all(
+  const [cluster, local, repeated, answers] = await Promise.all(
     [
       collecting,
       checkLocalServers(call),
@@ -41,23 +46,29 @@ export async function checkServers(
       collecting.then((cluster) => inspectRemoteServers(cluster, call)),
     ],
   );
-  const { closedPorts, nameProblems, unchecked } = repeated;
+  const { closedPorts, nameProblems, unchecked, untestedPorts } = repeated;
   const [reason] = unchecked.values();
   return {
-    serverProblems,
+    serverProblems: local.serverProblems,
     closedPorts,
     nameProblems,
     remoteServerProblems: [
       ...answers.flatMap(({ problem }) => problem ?? []),
       ...repeated.serverProblems,
     ],
-    localServerNotes: [
-      ...localServerNotes,
+    localServerNotes: local.localServerNotes,
+    omissions: [
+      ...local.omissions ?? [],
       ...answers.flatMap(({ host, note }) => unchecked.has(host.name) ? [] : note ?? []),
       ...reason === undefined ? [] : [
         `to test the names, ports and ZooKeeper servers there, run masterd doctor on ${
           listed([...unchecked.keys()].sort())
         } (${reason.replace(/\.$/, "")})`,
+      ],
+      ...untestedPorts.length === 0 ? [] : [
+        `the connections from ${
+          listed(untestedPorts)
+        } were not checked (their test gave no result); run masterd doctor again`,
       ],
       ...staleNotes(cluster),
     ],

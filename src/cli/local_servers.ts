@@ -93,8 +93,12 @@ async function temporaryDataProblem({ context }: LocalCall): Promise<string | un
 /** For doctor. */
 export async function checkLocalServers(
   call: LocalCall,
-): Promise<Pick<ClusterSnapshot, "serverProblems" | "localServerNotes">> {
-  const [serverProblems, localServerNotes]: [string[], string[]] = [[], []];
+): Promise<Pick<ClusterSnapshot, "serverProblems" | "localServerNotes" | "omissions">> {
+  const [serverProblems, localServerNotes, omissions]: [string[], string[], string[]] = [
+    [],
+    [],
+    [],
+  ];
   const peerIds = await localServerIds(call);
   for (const peerId of peerIds) {
     try {
@@ -105,7 +109,7 @@ export async function checkLocalServers(
       }
     } catch (error) {
       call.signal.throwIfAborted();
-      localServerNotes.push(
+      omissions.push(
         `doctor cannot test the next start of ZooKeeper server ${peerId}: ${
           (error as Error).message
         }`,
@@ -113,7 +117,7 @@ export async function checkLocalServers(
     }
   }
   localServerNotes.push(...await exposureNotes(peerIds, call));
-  return { serverProblems, localServerNotes };
+  return { serverProblems, localServerNotes, omissions };
 }
 
 /** Notes instead of findings, because scripts check the exit code of doctor on clusters that are open on purpose. */

@@ -14,6 +14,7 @@ import {
   answering,
   type ClosedPort,
   type ClusterSnapshot,
+  nameOf,
 } from "../diagnosis/snapshot.ts";
 import { isSameName } from "../diagnosis/text.ts";
 import { findMaintenance } from "../election/maintenance.ts";
@@ -39,6 +40,8 @@ export interface RepeatedChecks extends Pick<ClusterSnapshot, "closedPorts" | "n
   serverProblems: string[];
   /** The hosts that run, but could not be asked, with the reason. */
   unchecked: Map<string, string>;
+  /** The connections whose test has had no result, as `host1 to host2:2888`. */
+  untestedPorts: string[];
 }
 
 /** The daemons that the checks concern. */
@@ -59,7 +62,7 @@ export async function repeatHostChecks(
   },
 ): Promise<RepeatedChecks> {
   const { ssh, signal } = operation;
-  const result: RepeatedChecks = { serverProblems: [], unchecked: new Map() };
+  const result: RepeatedChecks = { serverProblems: [], unchecked: new Map(), untestedPorts: [] };
   if (configuration.highAvailability.mode.kind !== "zookeeper") return result;
   // Other checks report invalid lists.
   const layout: Layout = {
@@ -109,6 +112,8 @@ export async function repeatHostChecks(
     nameProblems,
     closedPorts: closedPorts(connections, snapshot),
     serverProblems: [...new Set(taken)],
+    untestedPorts: connections.filter(({ result }) => result === "unknown")
+      .map(({ from, name, port }) => `${from.name} to ${nameOf({ host: name, port })}`),
   };
 }
 

@@ -82,6 +82,6 @@ export async function outputOfTarget(
   const master = (await readMasters(zk, options)).all.find((one) =>
     one.participant === participant
   );
-  return master &&
-    (await askForOutput(zk, master, { ...options, action: "program-output" }))?.output;
+  const report = master && await askForOutput(zk, master, { ...options, action: "program-output" });
+  return report?.output?.length ? report.output : undefined;
 }

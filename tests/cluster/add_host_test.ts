@@ -111,7 +111,13 @@ Deno.test({
           "grep -qm 1 'Step .*: Wait until' <&3 && kill -KILL $!",
       );
       const command = /masterd add-host host4 --replace host1/;
-      const report = await run("./masterd doctor --json || true");
+      // On a busy machine, doctor can get no answer from ZooKeeper, and then says so.
+      const report = await until(
+        () => run("./masterd doctor --json || true"),
+        (text) =>
+          /replacement-incomplete/.test(text) ||
+          !/not fully checked|"kind": ?"unreachable"/.test(text),
+      );
       assert.match(/replacement-incomplete(.*\n){1,10}/.exec(report)?.[0] ?? "", command, report);
       assert.match(await run("! ./masterd apply"), command);
       await add("host4 --replace host1", { isKilled: false });

@@ -34,6 +34,12 @@ Deno.test({
       return text;
     };
     const ofAllMasters = (route: string) => run(`curl -fsS -w '\\n' 'host[1-3]:8081/${route}'`);
+    // On a busy machine, doctor can get no answer in time, and then says so.
+    const completeDiagnosis = () =>
+      until(
+        () => run("./masterd doctor", 1),
+        (text) => NGINX_SAYS.test(text) || !/not fetched|no answer/.test(text),
+      );
     const restoreAsPrinted = (report: string) => {
       assert.match(report, /This host still has the rejected files: conf\/nginx.conf/);
       return run(/^ {2}(ssh .*)$/m.exec(report)![1]!);
@@ -77,12 +83,12 @@ Deno.test({
             "switchover",
             "rolling-restart",
             `maintenance on ${leader} --force`,
-            "doctor",
           ]
         ) {
           const report = await run(`./masterd ${operation}`, 1);
           assert.match(report, NGINX_SAYS, `${operation}\n${report}`);
         }
+        assert.match(await completeDiagnosis(), NGINX_SAYS);
         await restoreAsPrinted(await run("./masterd deploy-cluster --rollback"));
         await run("test ! -e 'conf/new file'");
         await until(
@@ -111,7 +117,7 @@ Deno.test({
           (text.match(/"crash-loop"/g) ?? []).length >= 2,
         { ...POLL, limitMs: FAILURES_MS + TEST_TIMEOUT_MS },
       );
-      assert.match(await run("./masterd doctor", 1), NGINX_SAYS);
+      assert.match(await completeDiagnosis(), NGINX_SAYS);
       assert.doesNotMatch(await ofAllMasters("api/v1/{status,cluster}"), /mistake/);
       const report = await run("./masterd deploy-cluster --rollback");
       await until(() => run(`${REQUEST} -m 1`), Boolean, POLL);

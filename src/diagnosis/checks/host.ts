@@ -1,4 +1,5 @@
 import { formatProblem } from "../../base/config_error.ts";
+import { listed } from "../../base/text/phrases.ts";
 import type { Configuration } from "../../config/configuration.ts";
 import type { LoadedConfiguration } from "../../config/read_configuration.ts";
 import { findDisks } from "../../os/disk_space.ts";
@@ -12,7 +13,7 @@ const LOW_SPACE_MIB = 64;
 export async function checkHost(
   loaded: LoadedConfiguration,
   masters: readonly MasterSnapshot[],
-  options: PreflightOptions,
+  { omit, ...options }: PreflightOptions & { omit: (note: string) => void },
 ): Promise<HostCheck> {
   const { configuration } = loaded;
   const missing = masters.filter(({ isLocal, isListed, answer }) =>
@@ -21,6 +22,9 @@ export async function checkHost(
   const { env: { pidDir, logDir }, highAvailability: { storageDir } } = configuration;
   const paths = [pidDir, logDir, ...(storageDir?.scheme === "file" ? [storageDir.path] : [])];
   const disks = await findDisks(paths, options);
+  if (disks.length === 0) {
+    omit(`the file systems of ${listed(paths)} were not checked (df has failed, or hangs)`);
+  }
   const skipsCapabilities = masters.some(({ isLocal, answer }) =>
     isLocal && answer.kind === "master" &&
     (answer.status.virtualIps !== undefined || answer.status.startsAtBoot)

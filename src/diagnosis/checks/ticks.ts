@@ -10,16 +10,19 @@ import { formatHostPort } from "../../config/values/host_port.ts";
 import type { ZooCfg } from "../../config/zoo_cfg/zoo_cfg.ts";
 import { ask, transport } from "../../zookeeper/access/sockets.ts";
 import { answering, type ClusterSnapshot, type TickConflict, type TickTime } from "../snapshot.ts";
+import { failureText } from "../text.ts";
 
 const LIMIT_MS = 5000;
 
-/** Leaves out the masters and servers that do not answer, which have findings of their own. */
+/** Leaves out the masters and servers that are down, which have findings of their own. */
 export async function findTickConflict(
   snapshot: Pick<ClusterSnapshot, "masters" | "servers">,
-  { zookeeper, settings, signal }: {
+  { zookeeper, settings, omit, signal }: {
     zookeeper: Pick<ZooKeeperConfiguration, "servers" | "tls" | "tickTimeMs">;
     /** Of this host's zoo.cfg. */
     settings?: ZooCfg["settings"];
+    /** Gets a note for each other server whose ticks remain unknown. */
+    omit?: (note: string) => void;
     signal: AbortSignal;
   },
 ): Promise<TickConflict | undefined> {
@@ -32,11 +35,17 @@ export async function findTickConflict(
   const { openSocket } = transport(zookeeper.tls);
   const found = await Promise.all(zookeeper.servers.map(async ({ host, port }) => {
     const name = formatHostPort({ host, port });
-    if (snapshot.servers?.find((one) => one.name === name)?.state.kind !== "serving") return [];
+    const state = snapshot.servers?.find((one) => one.name === name)?.state;
+    const skip = (reason: string): number => {
+      omit?.(`the tick time of ZooKeeper server ${name} was not checked (${reason})`);
+      return assumedMs;
+    };
+    if (state?.kind === "unknown") skip(state.reason);
+    if (state?.kind !== "serving") return [];
     const ms = await abandonAfter(
       (signal) => readTickMs({ hostname: host, port }, { assumedMs, settings, openSocket, signal }),
       { act: "Asking for the tick time", timeoutMs: LIMIT_MS, signal },
-    ).catch(() => assumedMs);
+    ).catch((error) => skip(failureText(error)));
     return ms > assumedMs ? [{ name, ms }] : [];
   }));
   signal.throwIfAborted();

@@ -32,6 +32,7 @@ export interface ZooKeeperCheck {
   storage?: StorageCheck;
   /** Why the permissions, the clock and the replacements are unknown. */
   failure?: string;
+  omissions?: readonly string[];
 }
 
 const CONNECT_LIMIT_MS = 5000;
@@ -71,21 +72,28 @@ async function checkNodes(
   zk: ZooKeeper,
   { zookeeper: { namespace, sessionTimeoutMs } }: Configuration,
   signal: AbortSignal,
-): Promise<Pick<ZooKeeperCheck, "refusals" | "clock" | "replacements">> {
+): Promise<Pick<ZooKeeperCheck, "refusals" | "clock" | "replacements" | "omissions">> {
   const layout = electionLayout(namespace);
   const parents = [layout.latch, layout.masters, parentPath(layout.connectionInfo)];
   const [refusals, stamps, replacements] = await Promise.all([
     Promise.all(parents.map((path) => creationRefusal(zk, path, signal))),
     readStamps(zk, layout, signal),
-    // The refusals report a lack of permissions.
     readReplacements(zk, { layout, signal }).catch((error) => {
       if (!isZkError(error, "NoAuth")) throw error;
-      return [];
+      return undefined;
     }),
   ]);
   const hasLeader = await statIfAllowed(zk, layout.connectionInfo, { signal }) !== undefined;
   const clock = clockOf(stamps, { sessionTimeoutMs, hasHeartbeats: hasLeader });
-  return { refusals: refusals.filter((refusal) => refusal !== undefined), clock, replacements };
+  const omissions = replacements ? [] : [
+    `unfinished replacements of hosts were not checked (no permission for ${layout.addedHosts})`,
+  ];
+  return {
+    refusals: refusals.filter((refusal) => refusal !== undefined),
+    clock,
+    replacements,
+    omissions,
+  };
 }
 
 /**

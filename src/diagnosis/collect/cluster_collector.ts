@@ -66,11 +66,11 @@ export class ClusterCollector implements AsyncDisposable {
       },
     ], options.signal);
     options.signal.throwIfAborted();
-    if (withoutQuorum) return await this.#hidden.reveal(withoutQuorum, options.signal);
+    if (withoutQuorum) return await this.#hidden.reveal(withoutQuorum, options);
     const first = await this.#survey.collect(election!, this.#expected, options);
     const seen = options.isPatient ? await this.#retryIfBusy(first, options) : first;
     requireAccess(seen.masters);
-    const revealed = await this.#hidden.reveal(seen, options.signal);
+    const revealed = await this.#hidden.reveal(seen, options);
     return { ...revealed, failovers: await this.#askFailovers(seen, options) };
   }
 

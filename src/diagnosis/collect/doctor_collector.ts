@@ -39,9 +39,17 @@ export async function collectEverything(
   const masters = snapshot.masters.map((master) => ({ ...master, isLocal: isLocal(master.host) }));
   // The check of this host reports an invalid file.
   const zooCfg = await loadZooCfg(configuration.confDir, options).catch(() => undefined);
+  const omissions: string[] = [];
+  const omit = (note: string): void => void omissions.push(note);
+  if (isMissing(check)) {
+    omit(
+      "ZooKeeper's permissions, clock and records, and the storage, were not fully checked " +
+        `(${check.failure}); run masterd doctor again`,
+    );
+  }
   const [tickConflict, host] = await Promise.all([
-    findTickConflict(snapshot, { ...configuration, settings: zooCfg?.settings, signal }),
-    checkHost(loaded, masters, options),
+    findTickConflict(snapshot, { ...configuration, settings: zooCfg?.settings, omit, signal }),
+    checkHost(loaded, masters, { ...options, omit }),
   ]);
   return {
     ...snapshot,
@@ -50,12 +58,7 @@ export async function collectEverything(
     clocks: [...check.clock ? [check.clock] : [], ...snapshot.clocks ?? []],
     storage: check.storage,
     replacements: check.replacements,
-    localServerNotes: isMissing(check)
-      ? [
-        "ZooKeeper's permissions, clock and records, and the storage, were not fully checked " +
-        `(${check.failure}); run masterd doctor again`,
-      ]
-      : [],
+    omissions: [...check.omissions ?? [], ...omissions],
     tickConflict,
     host,
   };

@@ -12,65 +12,77 @@ import { readMasters } from "../../election/program/requests.ts";
 import { commandLogFile, readLastLines } from "../../supervisor/command_log.ts";
 import { commandOf } from "../rules/command.ts";
 import { answering, type AnsweringMaster, type ClusterSnapshot, nameOf } from "../snapshot.ts";
+import { failureText } from "../text.ts";
 
 type Options = { configuration: Configuration; signal: AbortSignal };
 
+/** One output of one master. */
+interface Wanted {
+  master: AnsweringMaster;
+  source: "program" | "validation";
+}
+
+/** The lines, or why they are missing. */
+type Fetched = MasterReport | string;
+
 const LIMIT_MS = 10_000;
 
-/** Leaves out what cannot be fetched: the findings name the log files. */
+/** Returns a note for each output that cannot be fetched. Rejects only with the signal's reason. */
 export async function collectOutputs(
   snapshot: ClusterSnapshot,
   { configuration, signal }: Options,
-): Promise<MasterReport[]> {
-  const masters = answering(snapshot).filter((one) =>
-    isFailing(one) || one.status.validationProblem
-  );
-  if (masters.length === 0) return [];
+): Promise<{ outputs: MasterReport[]; notes: string[] }> {
+  const wanted = answering(snapshot).flatMap((master): Wanted[] => [
+    ...isFailing(master) ? [{ master, source: "program" as const }] : [],
+    ...master.status.validationProblem ? [{ master, source: "validation" as const }] : [],
+  ]);
+  if (wanted.length === 0) return { outputs: [], notes: [] };
   const fetch = snapshot.mode === "zookeeper" && snapshot.election.kind === "seen"
     ? askMasters
     : readLocalLogs;
   const limit = { act: "Fetching the output", timeoutMs: LIMIT_MS, signal };
-  const reports = await abandonAfter((signal) => fetch(masters, { configuration, signal }), limit)
-    .catch(() => []);
+  const results = await abandonAfter((signal) => fetch(wanted, { configuration, signal }), limit)
+    .catch((error): Fetched[] => wanted.map(() => failureText(error)));
   signal.throwIfAborted();
-  return reports;
+  return {
+    outputs: results.filter((result) => typeof result !== "string")
+      .filter(({ output }) => output?.length),
+    notes: wanted.flatMap(({ master, source }, index) => {
+      const result = results[index];
+      return typeof result === "string"
+        ? `the output of the ${source} on ${master.name} was not fetched (${result}); see the logs there`
+        : [];
+    }),
+  };
 }
 
 async function askMasters(
-  masters: readonly AnsweringMaster[],
+  wanted: readonly Wanted[],
   { configuration, signal }: Options,
-): Promise<MasterReport[]> {
+): Promise<Fetched[]> {
   await using zk = await openZooKeeper(configuration.zookeeper, { signal });
   const options = inquiryOptions(configuration, signal);
   const { all } = await readMasters(zk, options);
-  const reports = await Promise.all(masters.flatMap((master) => {
-    const { node: { host, webuiPort: port }, validationProblem } = master.status;
+  return await Promise.all(wanted.map(async ({ master, source }) => {
+    const { host, webuiPort: port } = master.status.node;
     const registered = all.find(({ participant }) => participant === nameOf({ host, port }));
-    if (registered === undefined) return [];
-    const actions = [
-      ...isFailing(master) ? ["program-output" as const] : [],
-      ...validationProblem ? ["validation-output" as const] : [],
-    ];
-    return actions.map((action) => askForOutput(zk, registered, { ...options, action }));
+    if (registered === undefined) return "that master is not registered in ZooKeeper";
+    const action = `${source}-output` as const;
+    return await askForOutput(zk, registered, { ...options, action }) ?? "no answer in time";
   }));
-  return reports.filter((report) => report !== undefined);
 }
 
 async function readLocalLogs(
-  masters: readonly AnsweringMaster[],
+  wanted: readonly Wanted[],
   { configuration: { env: { logDir } }, signal }: Options,
-): Promise<MasterReport[]> {
+): Promise<Fetched[]> {
   const isLocal = localHostTest();
-  const reports = await Promise.all(
-    masters.filter((master) => isLocal(master.host) && isFailing(master)).map(async (
-      { name, port },
-    ) => ({
-      participant: name,
-      message: "last output of the program:",
-      output: await readLastLines(commandLogFile(logDir, port!), signal),
-    })),
-  );
-  return reports.filter(({ output }) => output.length > 0);
+  return await Promise.all(wanted.map(async ({ master: { name, host, port }, source }) => {
+    if (source !== "program" || !isLocal(host)) return "that needs ZooKeeper";
+    const output = await readLastLines(commandLogFile(logDir, port), signal);
+    if (output.length === 0) return "its log is empty, or cannot be read";
+    return { participant: name, message: "last output of the program:", output };
+  }));
 }
 
 /** The log of a program that has recovered ends with its normal output. */

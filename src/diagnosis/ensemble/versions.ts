@@ -46,8 +46,14 @@ export function outdatedServers(servers: readonly ServerSnapshot[] = []): Requir
   );
 }
 
-/** The notes of all views about ZooKeeper. */
-export function serverNotes({ servers, localServerNotes = [] }: ClusterSnapshot): string[] {
+/** The notes of all views: about ZooKeeper, and about what could not be checked or fetched. */
+export function serverNotes(
+  { servers, localServerNotes = [], omissions = [] }: ClusterSnapshot,
+): string[] {
   const outdated = versionNotes(outdatedServers(servers));
-  return [...outdated.map(({ sentence, advice }) => `${sentence}; ${advice}`), ...localServerNotes];
+  return [
+    ...outdated.map(({ sentence, advice }) => `${sentence}; ${advice}`),
+    ...localServerNotes,
+    ...omissions,
+  ];
 }

@@ -166,8 +166,9 @@ export const LAST_RULES: readonly Rule[] = [
       const leads = `${withEpoch(leader)} leads${
         runsNoCommand(snapshot) ? " but runs no command" : ""
       }`;
+      const limit = snapshot.omissions?.length ? " as far as it was checked (see the notes)" : "";
       const fact = state === "ready"
-        ? `All is well: ${leads}, and ${
+        ? `All is well${limit}: ${leads}, and ${
           count === 1 ? "one standby" : `${count} standbys`
         } can take over`
         : `${leads}. ${sentence}`;
@@ -198,8 +199,8 @@ function lockingNote(snapshot: ClusterSnapshot): string | undefined {
   const masters = some(answering(snapshot).filter(({ status }) => status.isUnlocked));
   return masters &&
     `${
-        listedInFull(masters.map(({ name }) => name))
-      } cannot lock masterd in memory, so a stalled disk can cause a ` +
+      listedInFull(masters.map(({ name }) => name))
+    } cannot lock masterd in memory, so a stalled disk can cause a ` +
       "failover; raise the limit of locked memory (ulimit -l, LimitMEMLOCK=) to 128 MiB before the next start";
 }
 
@@ -207,8 +208,8 @@ function priorityNote(snapshot: ClusterSnapshot): string | undefined {
   const masters = some(answering(snapshot).filter(({ status }) => status.lacksPriority));
   return masters &&
     `${
-        listedInFull(masters.map(({ name }) => name))
-      } cannot raise the CPU priority of masterd, so a very busy program can cause a ` +
+      listedInFull(masters.map(({ name }) => name))
+    } cannot raise the CPU priority of masterd, so a very busy program can cause a ` +
       "failover; use the current system units, or raise the limit (ulimit -e, LimitNICE=) to 40 before the next start";
 }
 

@@ -61,15 +61,16 @@ export async function readSaveOn(
   return reply.outcome === "done" ? undefined : `it cannot read the saved files: ${reply.message}`;
 }
 
-/** The last lines of the program or of its failed validation; undefined if the master has none, or does not reply. */
+/** The last lines of the program or of its failed validation; undefined if the master does not reply. */
 export async function askForOutput(
   zk: ZooKeeper,
   master: RegisteredMaster,
   options: InquiryOptions & { action: "program-output" | "validation-output" },
 ): Promise<MasterReport | undefined> {
-  const { output } = await askOne(zk, master, options) ?? {};
+  const reply = await askOne(zk, master, options);
+  if (reply === undefined) return undefined;
   const source = options.action === "program-output" ? "the program" : "the validation";
-  if (!output?.length) return undefined;
+  const { output = [] } = reply;
   return { participant: master.participant, message: `last output of ${source}:`, output };
 }
 

@@ -36,14 +36,22 @@ export async function doctor(context: CommandContext): Promise<number> {
     ]);
     const localServerNotes = [cluster, servers].flatMap((one) => one.localServerNotes ?? [])
       .concat([...storageNotes]);
-    const snapshot = { ...cluster, ...servers, localServerNotes };
+    const omissions = [cluster, servers].flatMap((one) => one.omissions ?? []);
+    const snapshot = { ...cluster, ...servers, localServerNotes, omissions };
     const candidate = name === undefined ? undefined : diagnoseCandidate(snapshot, name);
     const diagnosis = { snapshot, findings: diagnose(snapshot), candidate };
-    const outputs = isWell(diagnosis) ? [] : await collectOutputs(snapshot, { ...loaded, signal });
+    const { outputs, notes } = isWell(diagnosis)
+      ? { outputs: [], notes: [] }
+      : await collectOutputs(snapshot, { ...loaded, signal });
+    const report = {
+      ...diagnosis,
+      snapshot: { ...snapshot, omissions: [...omissions, ...notes] },
+      outputs,
+    };
     context.print(
       context.options.flag("json")
-        ? diagnosisJson({ ...diagnosis, outputs })
-        : formatDiagnosis({ ...diagnosis, outputs }, styleFor(context)),
+        ? diagnosisJson(report)
+        : formatDiagnosis(report, styleFor(context)),
     );
     if (!isWell(diagnosis)) {
       await (await import("../../edited_conf.ts")).warnOfEditedConf(loaded, context);

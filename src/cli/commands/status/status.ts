@@ -80,8 +80,9 @@ export async function status(context: CommandContext): Promise<number> {
     }
     // `start-cluster --wait` fails here if the program does not start.
     if (!isQuiet && !keyError && code === EXIT_TRY_AGAIN) {
-      const outputs = await collectOutputs(status.snapshot, { configuration, signal });
+      const { outputs, notes } = await collectOutputs(status.snapshot, { configuration, signal });
       for (const output of outputs) context.printError(replyText(output));
+      for (const note of notes) context.printError(`note: ${note}`);
     }
     return code;
   });

@@ -30,7 +30,7 @@ async function writeTimeout({ home }: LocalCluster, time: string): Promise<void>
   );
 }
 
-/** Doctor prints a reference instead of the output if the master needs more than 2 s to send that. */
+/** Doctor prints a reference and a note instead of the output if the master does not send that in time. */
 async function verdictWithOutput(cluster: LocalCluster, name: string): Promise<Finding> {
   const { verdict } = await until(
     () => doctor(cluster),

@@ -72,16 +72,16 @@ Deno.test("ZooKeeper answers late", async ({ step }) => {
   });
 
   await step("doctor repeats the checks that have had no answer", async () => {
-    const { election, localServerNotes } = await examine(() => server.resume());
+    const { election, omissions } = await examine(() => server.resume());
     assert.ok(election.kind === "seen");
     assert.deepEqual(election.refusals, [{ act: "create in", path: masters }]);
-    assert.deepEqual(localServerNotes, []);
+    assert.deepEqual(omissions, []);
   });
 
   await step("doctor names the checks that it could not make", async () => {
-    const { localServerNotes } = await examine(() => {});
+    const { omissions } = await examine(() => {});
     assert.match(
-      `${localServerNotes}`,
+      `${omissions}`,
       /permissions.* were not fully checked \(no answer in time\)/,
     );
   });

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { findTickConflict } from "../../../../src/diagnosis/checks/ticks.ts";
 import type { ServerSettings } from "../../../../src/zookeeper/server/settings.ts";
 import { EmbeddedServer } from "../../../support/embedded_server.ts";
+import { freePorts } from "../../../support/ports.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { withStandby } from "../../../support/examples/snapshots.ts";
 
@@ -61,4 +62,24 @@ Deno.test("findTickConflict() infers nothing from the limits that zoo.cfg sets",
 Deno.test("findTickConflict() reports the full ticks of a server with a lowered maxSessionTimeout", async () => {
   const server = { tickTimeMs: 3000, maxSessionTimeoutMs: 40_000 };
   assert.deepEqual(await conflict(3000, server), [3000, "a:8081"]);
+});
+
+Deno.test("findTickConflict() names the running servers whose ticks remain unknown", async () => {
+  const servers = freePorts(3).map((port) => ({ host: "127.0.0.1", port }));
+  const states = [
+    { kind: "serving", mode: "follower" },
+    { kind: "unknown", reason: "srvr is not allowed" },
+    { kind: "unreachable", reason: "down" },
+  ] as const;
+  const notes: string[] = [];
+  await findTickConflict({
+    ...withStandby({}),
+    servers: servers.map(({ port }, at) => ({ name: `127.0.0.1:${port}`, state: states[at]! })),
+  }, {
+    zookeeper: { servers, tickTimeMs: 1000 },
+    omit: (note) => notes.push(note),
+    signal: testTimeout(),
+  });
+  assert.equal(notes.length, 2);
+  assert.match(notes.join("\n"), /tick time .* not checked \(srvr is not allowed\)\n.*refused/i);
 });

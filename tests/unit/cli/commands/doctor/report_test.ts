@@ -6,6 +6,7 @@ import {
 } from "../../../../../src/cli/commands/doctor/report.ts";
 import { COLORED, PLAIN } from "../../../../../src/base/text/style.ts";
 import type { ServerMode } from "../../../../../src/diagnosis/ensemble/server_state.ts";
+import { diagnose } from "../../../../../src/diagnosis/rules/diagnosis.ts";
 import type { Finding, Severity } from "../../../../../src/diagnosis/rules/finding.ts";
 import { cluster, SERVER } from "../../../../support/examples/snapshots.ts";
 
@@ -58,4 +59,15 @@ Deno.test("diagnosisJson() contains the verdict, all findings and the facts", ()
   const { isWell, verdict: first, findings, prospect, facts } = JSON.parse(diagnosisJson(ILL));
   assert.deepEqual([isWell, first, findings.length], [false, ILL.findings[0], 2]);
   assert.deepEqual([prospect, facts.clusterId], [ILL.candidate, "/cluster_one"]);
+});
+
+Deno.test("both formats name omitted checks, and do not say that all is well without a limit", () => {
+  const snapshot = cluster({ servers: [SERVER], omissions: ["the clock was not checked"] });
+  const report = { snapshot, findings: diagnose(snapshot), candidate: undefined };
+  const text = formatDiagnosis(report, PLAIN);
+  assert.match(text, /^ok: All is well as far as it was checked \(see the notes\): a:8081/m);
+  assert.match(text, /^note: the clock was not checked$/m);
+  const { verdict, notes } = JSON.parse(diagnosisJson(report));
+  assert.match(verdict.sentence, /as far as it was checked/);
+  assert.deepEqual(notes, snapshot.omissions);
 });
