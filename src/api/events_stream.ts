@@ -35,14 +35,17 @@ export class EventStream {
     this.#seen = [...options.seen];
     this.#now = options.now;
     this.#journalNumber = options.journalNumber;
-    this.body = new ReadableStream({
-      start: (controller) => {
-        this.#controller = controller;
-        controller.enqueue(RETRY);
+    this.body = new ReadableStream(
+      {
+        start: (controller) => {
+          this.#controller = controller;
+          controller.enqueue(RETRY);
+        },
+        pull: () => this.#pull(),
+        cancel: () => options.onEnd(),
       },
-      pull: () => this.#pull(),
-      cancel: () => options.onEnd(),
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   /** Sends new data if the reader is waiting for it; otherwise, the reader gets it with its next read. */

@@ -68,11 +68,11 @@ export async function pauseFailovers(
   const { timeoutMs, signal } = options;
   const obstacle: { last: Obstacle | undefined } = { last: undefined };
   const attempts = (limited: AbortSignal) =>
-    untilPaused(zk, { ...pause, id: crypto.randomUUID() }, {
-      ...options,
-      signal: limited,
-      obstacle,
-    });
+    untilPaused(
+      zk,
+      { ...pause, id: crypto.randomUUID() },
+      { ...options, signal: limited, obstacle },
+    );
   try {
     return await abandonAfter(attempts, { act: "Pausing", timeoutMs, signal });
   } catch (error) {

@@ -221,9 +221,10 @@ class Follower {
       );
       if (zk) return await request(zk, signal);
       // The supervisor's session refuses servers that have lost data, but a new JobManager would accept them.
-      await using fresh = openZooKeeperServices({ zookeeper: flink.configuration.zookeeper }, {
-        logger: SILENT_LOGGER,
-      });
+      await using fresh = openZooKeeperServices(
+        { zookeeper: flink.configuration.zookeeper },
+        { logger: SILENT_LOGGER },
+      );
       return await request(await fresh.zookeeper!.connected(signal), signal);
     };
     for (let isFirst = true;; isFirst = false) {

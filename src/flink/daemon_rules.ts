@@ -22,9 +22,11 @@ export const DAEMON_RULES: readonly Rule<FlinkSnapshot>[] = [
       ),
     sentence: (checks) =>
       `No access to ${
-        listed(checks.map(({ name, key, path, problem }) =>
-          `${key} ${path} for JobManager ${name} (${problem})`
-        ))
+        listed(
+          checks.map(({ name, key, path, problem }) =>
+            `${key} ${path} for JobManager ${name} (${problem})`
+          ),
+        )
       }`,
     advice: () => "Check the mount and the permissions of that directory on the host",
   }),

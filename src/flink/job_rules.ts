@@ -67,8 +67,10 @@ export const JOB_RULES: readonly Rule<FlinkSnapshot>[] = [
     onlyWarns: (_, { application, jobs }) => application === undefined || jobs!.some(isProcessing),
     sentence: (jobs) =>
       `No progress in job ${
-        described(jobs, ({ state, tasks }) =>
-          `${state}, ${tasks.running} of ${tasks.total} tasks running`)
+        described(
+          jobs,
+          ({ state, tasks }) => `${state}, ${tasks.running} of ${tasks.total} tasks running`,
+        )
       }`,
     advice: (_, { leader }) =>
       `If this lasts, check the exceptions and free slots at ${leader?.address}`,

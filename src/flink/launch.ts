@@ -137,10 +137,11 @@ export class Launch {
     // In Flink 2, this script has no options for the host and the port.
     settings.push(`jobmanager.rpc.address=${host.name}`, `rest.port=${port}`);
     return [
-      ...this.#script("standalone-job", [], [
-        ...settings,
-        ...applicationSettings(application, this.#flink),
-      ]),
+      ...this.#script(
+        "standalone-job",
+        [],
+        [...settings, ...applicationSettings(application, this.#flink)],
+      ),
       ...jobArguments(application),
     ];
   }

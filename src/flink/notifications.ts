@@ -42,25 +42,28 @@ export async function notifyDuring(
     seen = observeFlink(snapshot, name);
     hasSeenEnd = snapshot.application?.end !== undefined;
   };
-  const notifier: Notifier = new Notifier({ configuration: () => configuration, logger }, {
-    source: { clusterId: configuration.highAvailability.clusterId, reportedBy: name },
-    sessions: services.zookeeper,
-    recordPath: flinkNotifyPath,
-    leader: () => seen!.leadership.kind === "none" ? null : seen!.leadership.leader,
-    observe: () => seen!,
-    async follow(onChange, signal) {
-      const cluster = new FlinkCollector(flink, { services, signal });
-      while (true) {
-        await delay(INTERVAL_MS, { signal });
-        observe(await cluster.collect());
-        onChange();
-        const notifyProblem = notifier.problem;
-        if (notifyProblem !== report.value.notifyProblem) {
-          report.set({ ...report.value, notifyProblem });
+  const notifier: Notifier = new Notifier(
+    { configuration: () => configuration, logger },
+    {
+      source: { clusterId: configuration.highAvailability.clusterId, reportedBy: name },
+      sessions: services.zookeeper,
+      recordPath: flinkNotifyPath,
+      leader: () => seen!.leadership.kind === "none" ? null : seen!.leadership.leader,
+      observe: () => seen!,
+      async follow(onChange, signal) {
+        const cluster = new FlinkCollector(flink, { services, signal });
+        while (true) {
+          await delay(INTERVAL_MS, { signal });
+          observe(await cluster.collect());
+          onChange();
+          const notifyProblem = notifier.problem;
+          if (notifyProblem !== report.value.notifyProblem) {
+            report.set({ ...report.value, notifyProblem });
+          }
         }
-      }
+      },
     },
-  });
+  );
   await runTogether([
     async (signal) => {
       await supervise(signal);

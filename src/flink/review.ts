@@ -157,9 +157,10 @@ function* daemonWarnings(flink: FlinkInstallation): Generator<Problem> {
       key: flink.configuration.zookeeper.sasl!.jaasFile
         ? "java.security.auth.login.config"
         : KEYS.kerberosContexts.name,
-      message: (usesRelay(flink)
-        ? "with Kerberos, the JobManagers cannot log in to ZooKeeper through the relay, which adds TLS; "
-        : "with Kerberos, the JobManagers bypass the relay, so a failover waits for the session timeout; ") +
+      message:
+        (usesRelay(flink)
+          ? "with Kerberos, the JobManagers cannot log in to ZooKeeper through the relay, which adds TLS; "
+          : "with Kerberos, the JobManagers bypass the relay, so a failover waits for the session timeout; ") +
         SHARE_PRINCIPAL,
     };
   }

@@ -68,11 +68,14 @@ export async function superviseFlink(
   await using file = await takeOverSessionFile(sessionFile, { logger, signal });
   await using process = new FlinkProcess(daemon, { ...options, file });
   const { lease } = process;
-  await using services = openZooKeeperServices({ zookeeper }, {
-    logger,
-    onSession: (session) => process.recordOwnSession(session),
-    urgentTimeoutMs: () => lease?.urgentTimeoutMs(zookeeper.sessionTimeoutMs),
-  });
+  await using services = openZooKeeperServices(
+    { zookeeper },
+    {
+      logger,
+      onSession: (session) => process.recordOwnSession(session),
+      urgentTimeoutMs: () => lease?.urgentTimeoutMs(zookeeper.sessionTimeoutMs),
+    },
+  );
   const deletions = new LatestValue(0);
   await options.onStarted();
   const supervise = (signal: AbortSignal) =>

@@ -91,9 +91,9 @@ export async function ownServers(
     const zooCfg = await loadZooCfg(installation.confDir, installation);
     const { servers } = zooCfg;
     const isUsed = servers.length > 1 && usedServerIds(zooCfg, {
-          zookeeper,
-          isLocal: () => true,
-        }).length > 0 &&
+      zookeeper,
+      isLocal: () => true,
+    }).length > 0 &&
       zookeeper.servers.length <= servers.length;
     if (!isUsed) return [];
     return (await configuredServers(installation)).map(({ host }, index) => ({

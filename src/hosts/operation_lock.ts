@@ -144,12 +144,15 @@ export class OperationLock implements AsyncDisposable {
     const { zookeeper } = this.#configuration;
     // A server on a host that is powered off must leave time for the next one.
     const times = { sessionTimeoutMs: SESSION_TIMEOUT_MS, connectionTimeoutMs: timeoutMs / 3 };
-    return this.#zk = await openZooKeeper({ ...zookeeper, ...times }, {
-      timeoutMs,
-      // A name can have an IPv4 and an IPv6 address.
-      attempts: 2 * zookeeper.servers.length,
-      signal: this.#released.signal,
-    });
+    return this.#zk = await openZooKeeper(
+      { ...zookeeper, ...times },
+      {
+        timeoutMs,
+        // A name can have an IPv4 and an IPv6 address.
+        attempts: 2 * zookeeper.servers.length,
+        signal: this.#released.signal,
+      },
+    );
   }
 
   /** Creates no parent: without one, no master has ever run, and a mistyped cluster ID must leave no nodes. */

@@ -277,9 +277,11 @@ export class RollingRestart {
         await this.#restartMaster(next, roleOf(next));
         remaining = remaining.filter((master) => master !== next);
       } else if (++switchovers <= masters.length) await this.#switchOver(next);
-      else {throw new OperationError(
+      else {
+        throw new OperationError(
           "Leadership keeps returning to masters that are not restarted yet.",
-        );}
+        );
+      }
     }
   }
 

@@ -35,8 +35,8 @@ export function occupantCommand(directory: string): string {
   return `(cd -- ${directory} && echo &&
     echo "${MARK} masters $(base64 -w 0 masters)" &&
     for file in ${
-    SECRETS.join(" ")
-  }; do echo "${MARK} secret $(sha256sum "$file")"; done) 2>/dev/null || true`;
+      SECRETS.join(" ")
+    }; do echo "${MARK} secret $(sha256sum "$file")"; done) 2>/dev/null || true`;
 }
 
 /** Names the cluster that `occupantCommand()` has printed; undefined if there is none, or it is the one in `confDir`. */

@@ -133,10 +133,8 @@ export function failsafeRoutes(
     const { cluster, isLeading } = own();
     return jsonResponse(200, { cluster, isLeading, standing: standing?.({ withFiles }) });
   };
-  return [{ method: "GET", path: FAILSAFE_PATH, access: "status", answer: state }, {
-    method: "POST",
-    path: FAILSAFE_PATH,
-    access: "public",
-    answer: promise,
-  }];
+  return [
+    { method: "GET", path: FAILSAFE_PATH, access: "status", answer: state },
+    { method: "POST", path: FAILSAFE_PATH, access: "public", answer: promise },
+  ];
 }

@@ -46,9 +46,11 @@ export async function serveReloads(
     for await (const serial of requests.changes({ signal })) {
       await write({ serial });
       if (serial > 0) await write({ serial, result: await reload(live, { logger, signal }) });
-      else {await abortable(removeStaleFiles(pidDir), signal).catch((error) =>
+      else {
+        await abortable(removeStaleFiles(pidDir), signal).catch((error) =>
           logger.debug("cannot remove stale reload files", { error: asError(error) })
-        );}
+        );
+      }
     }
   };
   const restore = async (signal: AbortSignal) => {

@@ -105,9 +105,11 @@ function addPointers(
       const detail = found.problem;
       report.problems.push({ name, version: null, kind: "unreadable-pointer", detail });
     } else if (found.pointer.isDeleted) report.unfinishedDeletions.push(name);
-    else {versions.push(
+    else {
+      versions.push(
         ...found.pointer.versions.map((record, index) => ({ name, record, isOld: index > 0 })),
-      );}
+      );
+    }
   }
   report.entries = pointers.size - report.unfinishedDeletions.length;
   report.versions = versions.length;

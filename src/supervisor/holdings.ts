@@ -61,10 +61,7 @@ const NONE = { kind: "none" } as const;
 
 /** `unfinished` is what the previous daemon has left. */
 export function firstHoldings(unfinished?: Unfinished): Holdings {
-  return nextHoldings({ term: NONE, run: NONE, hasAcquired: true }, {
-    kind: "ended",
-    unfinished,
-  });
+  return nextHoldings({ term: NONE, run: NONE, hasAcquired: true }, { kind: "ended", unfinished });
 }
 
 export function nextHoldings(state: Holdings, event: HoldingsEvent): Holdings {

@@ -110,9 +110,11 @@ export class ClusterServer implements AsyncDisposable {
         answer: ({ headers }) =>
           headers.get("masterd-token") === "right"
             ? jsonResponse(200, { ticket: "ticket" })
-            : jsonResponse(403, { error: "A valid token is needed" }, {
-              "masterd-role": "standby",
-            }),
+            : jsonResponse(
+              403,
+              { error: "A valid token is needed" },
+              { "masterd-role": "standby" },
+            ),
       },
       {
         method: "POST",

@@ -28,10 +28,10 @@ Deno.test("an open page follows a failover", async () => {
   assert.match(await page.text("#verdict"), /^All is well.* If the host of db-1\S+ fails, db-2/);
   assert.match(await title(page), /^db-1\.example:8081 leads/);
 
-  const servers = [{ name: "zk-1:2181", state: "leader" }, {
-    name: "zk-2:2181",
-    state: "unreachable",
-  }];
+  const servers = [
+    { name: "zk-1:2181", state: "leader" },
+    { name: "zk-2:2181", state: "unreachable" },
+  ];
   server.setCluster({ ...HEALTHY, servers, program: "postgres", virtualIps: ["10.0.0.9"] });
   await page.untilText("#servers", /zk-1:2181\W+leader.*zk-2:2181\W+unreachable/);
   assert.match(await page.text("#masters"), /Virtual IP 10\.0\.0\.9 Program postgres/);

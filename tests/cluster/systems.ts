@@ -53,8 +53,8 @@ high-availability.cluster-id: /queue
 high-availability.storageDir: "zookeeper:"
 masterd.zookeeper.tick-time: 500 ms
 masterd.jobmanager.command: ${
-    JSON.stringify(["sh", "-c", `sleep ${startS}; exec node ${quoted(QUEUE)}`])
-  }
+  JSON.stringify(["sh", "-c", `sleep ${startS}; exec node ${quoted(QUEUE)}`])
+}
 masterd.jobmanager.standby: ${standby}
 masterd.jobmanager.ready: 7000
 masterd.jobmanager.address: 7000

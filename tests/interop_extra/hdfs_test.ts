@@ -42,12 +42,15 @@ function fact(name: string, act: (t: Deno.TestContext) => Promise<void>): void {
 function open(options: Partial<HdfsOptions> & { url?: string } = {}) {
   const { url = "hdfs:///flink/recovery", ...hdfs } = options;
   const [scheme] = url.split(":") as [StorageLocation["scheme"]];
-  return openHdfsStorage({ scheme, url, path: "/flink/recovery" }, {
-    timeoutMs: 30_000,
-    logger: createLogger("test", { level: "error" }),
-    s3: { pathStyle: false },
-    hdfs: { nameNodes: [], confDir: cluster.confDir, user: "masterd", ...hdfs },
-  });
+  return openHdfsStorage(
+    { scheme, url, path: "/flink/recovery" },
+    {
+      timeoutMs: 30_000,
+      logger: createLogger("test", { level: "error" }),
+      s3: { pathStyle: false },
+      hdfs: { nameNodes: [], confDir: cluster.confDir, user: "masterd", ...hdfs },
+    },
+  );
 }
 
 async function openWebHdfs(): Promise<WebHdfs> {

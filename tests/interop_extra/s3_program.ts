@@ -62,11 +62,11 @@ export class RealS3 implements AsyncDisposable {
     const { endpoint, region, sessionToken, ...keys } = this.access;
     const url = addressingOf(location, { endpoint, pathStyle: true }).url(region, {});
     const request = { method: "PUT", url };
-    const headers = await sign({ ...request, headers: {} }, { ...keys, sessionToken }, {
-      region,
-      at: new Date(),
-      keys: new Map(),
-    });
+    const headers = await sign(
+      { ...request, headers: {} },
+      { ...keys, sessionToken },
+      { region, at: new Date(), keys: new Map() },
+    );
     const { signal } = new AbortController();
     const answer = await exchange({ ...request, headers, timeoutMs: 5000, signal });
     await answer.text();

@@ -36,12 +36,15 @@ function fact(name: string, act: (t: Deno.TestContext) => Promise<void>): void {
 function open(options: Partial<S3Options> & { bucket?: string } = {}): S3Storage {
   const { bucket = server.bucket, ...s3 } = options;
   const url = `s3://${bucket}/flink/recovery/cluster`;
-  return openS3Storage({ scheme: "s3", url, path: "/flink/recovery/cluster" }, {
-    timeoutMs: 30_000,
-    logger: createLogger("test", { level: "error" }),
-    s3: { pathStyle: true, ...server.access, ...s3 },
-    hdfs: { nameNodes: [] },
-  });
+  return openS3Storage(
+    { scheme: "s3", url, path: "/flink/recovery/cluster" },
+    {
+      timeoutMs: 30_000,
+      logger: createLogger("test", { level: "error" }),
+      s3: { pathStyle: true, ...server.access, ...s3 },
+      hdfs: { nameNodes: [] },
+    },
+  );
 }
 
 /** Returns a unique directory name. */

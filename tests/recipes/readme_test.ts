@@ -37,8 +37,7 @@ interface Recipe {
 const RECIPES: Record<string, Recipe> = {
   "nginx": { verify: 'curl -s "$(./masterd leader --service)" | grep "^$(hostname) "' },
   "scheduled-job": {
-    prepare: () =>
-      `mkdir -p /opt/app/bin && cd /opt/app/bin &&
+    prepare: () => `mkdir -p /opt/app/bin && cd /opt/app/bin &&
       printf '#!/bin/sh\\ntouch /tmp/report\\n' >report && chmod +x report`,
     write: "echo 1 | ./masterd state put last-run -",
     verify: 'test -e /tmp/report && [ "$(./masterd state get last-run)" -gt 1 ]',

@@ -164,14 +164,10 @@ Deno.test("start-cluster.sh numbers the workers of a host", async () => {
 
 for (
   const [words, given] of [
-    [["-D", "rest.port=1", "-Dk=a b", "-z", "/two"], [
-      "-D",
-      "rest.port=1",
-      "-D",
-      "k=a b",
-      "-D",
-      "high-availability.cluster-id=/two",
-    ]],
+    [
+      ["-D", "rest.port=1", "-Dk=a b", "-z", "/two"],
+      ["-D", "rest.port=1", "-D", "k=a b", "-D", "high-availability.cluster-id=/two"],
+    ],
     [[], []],
   ]
 ) {
@@ -214,10 +210,15 @@ Deno.test("start-cluster.sh --wait does not wait for daemons that failed to star
 });
 
 for (
-  const words of [["--wait=0"], ["--wait=1s"], ["--wait="], ["-D"], ["-z"], ["now"], [
-    "-D",
-    "env.pid.dir=/tmp",
-  ]]
+  const words of [
+    ["--wait=0"],
+    ["--wait=1s"],
+    ["--wait="],
+    ["-D"],
+    ["-z"],
+    ["now"],
+    ["-D", "env.pid.dir=/tmp"],
+  ]
 ) {
   Deno.test(`start-cluster.sh refuses ${words.join(" ")}`, async () => {
     await using installation = await createInstallation();

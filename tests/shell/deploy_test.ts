@@ -89,10 +89,10 @@ Deno.test("deploy-cluster.sh does not change an up-to-date host", async () => {
   await deployment.run();
   const version = await target(deployment.on("n1", "current"));
   const { code, lines } = await deployment.run();
-  assert.deepEqual([code, lines[1]], [
-    0,
-    `n1    up to date (${version!.replace("versions/", "")})`,
-  ]);
+  assert.deepEqual(
+    [code, lines[1]],
+    [0, `n1    up to date (${version!.replace("versions/", "")})`],
+  );
   assert.deepEqual(
     await deployment.source.files(deployment.on("n1", "versions")),
     [version!.replace("versions/", "")],

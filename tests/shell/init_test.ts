@@ -50,10 +50,10 @@ Deno.test("a repeated init keeps the edits of the user", async () => {
   assert.equal(await read("flink-conf.yaml"), edited);
   const third = await init(installation, ["--command", "true"]);
   assert.equal(third.code, 0, third.errors);
-  assert.deepEqual([await read("flink-conf.yaml"), await read("masters")], [
-    `${edited}masterd.jobmanager.command: true\n`,
-    masters,
-  ]);
+  assert.deepEqual(
+    [await read("flink-conf.yaml"), await read("masters")],
+    [`${edited}masterd.jobmanager.command: true\n`, masters],
+  );
 });
 
 Deno.test("a repeated init keeps the protection that it does not name, and prints no secret", async () => {

@@ -25,8 +25,8 @@ Deno.test("scripts ignore the options and functions of a login profile, and pass
   await writeFile(file, "[[ $0 != */jobmanager.sh ]] || exit 9\n");
   await cluster.addToProfile(`env() { exit 9; }; realpath() { exit 9; }; export -f realpath
 set -o noclobber -o noglob -o nounset; readonly TMOUT=900; export TMOUT SHELLOPTS BASH_ENV=${
-    quoted(file)
-  }`);
+  quoted(file)
+}`);
   for (
     const [script, warning] of [["start-cluster.sh", NO_QUORUM], ["stop-cluster.sh", ""]] as const
   ) {

@@ -70,10 +70,10 @@ Deno.test("maintenance and failback in a cluster from init", async (test) => {
       () => get<ClusterDocument>(other, "cluster"),
       ({ masters }) => masters.length === 2,
     );
-    assert.deepEqual([verdict.name, masters[1]!.maintenance?.reason], [
-      "maintenance-without-reserve",
-      "disk",
-    ]);
+    assert.deepEqual(
+      [verdict.name, masters[1]!.maintenance?.reason],
+      ["maintenance-without-reserve", "disk"],
+    );
   });
 
   await test.step("it outlasts a restart, and leadership returns at its end", async () => {

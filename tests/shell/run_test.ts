@@ -35,11 +35,14 @@ Deno.test("run.sh starts neither ZooKeeper nor masterd if the configuration is i
   await using installation = await sourceTree();
   await installation.answer({ "check-config": null });
   const outcome = await run(installation.path("tools", "run.sh"));
-  assert.deepEqual({ ...outcome, lines: withoutTimes(outcome.lines) }, {
-    code: 78,
-    lines: ["-- Deno and settings"],
-    errors: "conf/check-config:3: the line has no host\n",
-  });
+  assert.deepEqual(
+    { ...outcome, lines: withoutTimes(outcome.lines) },
+    {
+      code: 78,
+      lines: ["-- Deno and settings"],
+      errors: "conf/check-config:3: the line has no host\n",
+    },
+  );
   assert.deepEqual(await installation.noted("asked"), []);
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });

@@ -73,10 +73,10 @@ class Servers implements AsyncDisposable {
   }
 
   state(id: number): Promise<ServerState> {
-    return stateOf({ host: "localhost", port: this.ports[id - 1]! }, {
-      limitMs: 30_000,
-      signal: testTimeout(),
-    });
+    return stateOf(
+      { host: "localhost", port: this.ports[id - 1]! },
+      { limitMs: 30_000, signal: testTimeout() },
+    );
   }
 
   /** Waits until these servers serve, and returns their distinct versions. */

@@ -226,13 +226,16 @@ Deno.test("stopDaemons() stops a standby before the leader that was started afte
     output: { print, printError: print, progress() {} },
     signal: testTimeout(),
   };
-  const code = await stopDaemons({ masters, workers: [] }, {
-    ...operation,
-    calls: new HostCalls(operation),
-    findOtherUsers: () => Promise.resolve(undefined),
-    readLeadership: () =>
-      Promise.resolve({ roles: ["standby", "leader"], isOutage: false, unapplied: [] }),
-  });
+  const code = await stopDaemons(
+    { masters, workers: [] },
+    {
+      ...operation,
+      calls: new HostCalls(operation),
+      findOtherUsers: () => Promise.resolve(undefined),
+      readLeadership: () =>
+        Promise.resolve({ roles: ["standby", "leader"], isOutage: false, unapplied: [] }),
+    },
+  );
   assert.equal(code, 0);
   assert.deepEqual(
     printed,

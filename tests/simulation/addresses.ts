@@ -80,24 +80,27 @@ export function openVirtualIps(master: Master, logger: Logger): VirtualIps | und
   const removal = longestStopGrace(settings) >= RESERVED_MS.kernel ? "kernel" : "guard";
   const request = <T>(act: () => T) =>
     new Promise<void>((resolve) => actor.after(1, resolve)).then(act);
-  return new VirtualIps({ ips, removal, guard: [], logger }, {
-    startGuard: () => new AddressGuard(master),
-    async watchChanges(listener, signal) {
-      kernel.onChange = () => void actor.after(1, () => listener({ disturbs: () => true }));
-      await aborted(signal);
+  return new VirtualIps(
+    { ips, removal, guard: [], logger },
+    {
+      startGuard: () => new AddressGuard(master),
+      async watchChanges(listener, signal) {
+        kernel.onChange = () => void actor.after(1, () => listener({ disturbs: () => true }));
+        await aborted(signal);
+      },
+      findSettingProblem: () => undefined,
+      placeAddresses: (ips) => request(() => kernel.place(ips)),
+      removeAddresses: (ips) => request(() => kernel.remove(ips)),
+      removeMovedAddresses: () => Promise.resolve(),
+      missingCapabilities: () => [],
+      requireAnnouncer: () => Promise.resolve(),
+      announceAddress: () => Promise.resolve(),
+      findConflicts: () => Promise.resolve([]),
+      readRoutes: () => Promise.resolve([]),
+      watchRouteChanges: () => Promise.resolve(),
+      sinceBootMs: () => actor.now,
     },
-    findSettingProblem: () => undefined,
-    placeAddresses: (ips) => request(() => kernel.place(ips)),
-    removeAddresses: (ips) => request(() => kernel.remove(ips)),
-    removeMovedAddresses: () => Promise.resolve(),
-    missingCapabilities: () => [],
-    requireAnnouncer: () => Promise.resolve(),
-    announceAddress: () => Promise.resolve(),
-    findConflicts: () => Promise.resolve([]),
-    readRoutes: () => Promise.resolve([]),
-    watchRouteChanges: () => Promise.resolve(),
-    sinceBootMs: () => actor.now,
-  });
+  );
 }
 
 /** Like the real one, it runs while its daemon is frozen, and removes the addresses of its last order. */

@@ -49,24 +49,27 @@ export async function startClaims(master: Master, logger: Logger): Promise<Claim
     confDir: "/conf",
     rest: { port: PORT },
   };
-  const claims = openClaims({ configuration, logger }, {
-    member: master.member!,
-    services: master.services!,
-    recorder: {
-      inherited: { claim: machine.claim, doubt: machine.doubt },
-      claimChanged(path): Promise<void> {
-        machine.claim = path;
-        return delay(5, LIMIT);
+  const claims = openClaims(
+    { configuration, logger },
+    {
+      member: master.member!,
+      services: master.services!,
+      recorder: {
+        inherited: { claim: machine.claim, doubt: machine.doubt },
+        claimChanged(path): Promise<void> {
+          machine.claim = path;
+          return delay(5, LIMIT);
+        },
       },
+      command,
+      lateResetMs: () => master.watchdog?.lateResetMs,
+      replica: { whyNotAlone: () => Promise.resolve(machine.whyStale) },
+      web,
+      system: systemOf(master),
+      defects: () => master.fitness.defects,
+      onEvent: (event) => cluster.fenceEvents.push(event),
     },
-    command,
-    lateResetMs: () => master.watchdog?.lateResetMs,
-    replica: { whyNotAlone: () => Promise.resolve(machine.whyStale) },
-    web,
-    system: systemOf(master),
-    defects: () => master.fitness.defects,
-    onEvent: (event) => cluster.fenceEvents.push(event),
-  });
+  );
   machine.doubt = undefined;
   if (policy) checkStarts(master, claims);
   return claims;

@@ -329,14 +329,18 @@ export class Cluster {
     if (isConcurrent) this.#isOperating = false;
     this.operate(`maintenance on ${name}`, async (zk, signal) => {
       if (isForced) this.files?.force(name);
-      const { kind } = await enterMaintenance(zk, { name, since: "", by: "", reason: null }, {
-        ...this.#options(signal),
-        isForced,
-        switchOver: async (to) => {
-          const result = await this.#switchOver(zk, to, { isForced, signal });
-          return result === "switched" ? undefined : result;
+      const { kind } = await enterMaintenance(
+        zk,
+        { name, since: "", by: "", reason: null },
+        {
+          ...this.#options(signal),
+          isForced,
+          switchOver: async (to) => {
+            const result = await this.#switchOver(zk, to, { isForced, signal });
+            return result === "switched" ? undefined : result;
+          },
         },
-      });
+      );
       if (kind !== "entered") return kind;
       this.inMaintenance.add(name);
       const { command, isForeign } = this.masters.get(name) ?? {};

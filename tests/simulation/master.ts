@@ -279,17 +279,20 @@ export class Master {
     const gate = this.memory = member && !settings.isForgetful
       ? openMemory(this, this.#logger)
       : undefined;
-    return openZooKeeperServices({ zookeeper: this.zookeeper }, {
-      logger: this.#logger,
-      gate,
-      startedAt: new Date(0),
-      openSocket: ensemble.socketsFor(this.actor),
-      onSession: ({ id }) => this.sessionId = id,
-      onTerms: (paths) => this.#terms = paths,
-      fitness: this.isForeign ? undefined : this.fitness,
-      stop: member && { signal: this.#stopping.signal, waitMs: () => leaderWaitMs(SHUTDOWN) },
-      master: member && { member, masterCount: this.#masterCount },
-    });
+    return openZooKeeperServices(
+      { zookeeper: this.zookeeper },
+      {
+        logger: this.#logger,
+        gate,
+        startedAt: new Date(0),
+        openSocket: ensemble.socketsFor(this.actor),
+        onSession: ({ id }) => this.sessionId = id,
+        onTerms: (paths) => this.#terms = paths,
+        fitness: this.isForeign ? undefined : this.fitness,
+        stop: member && { signal: this.#stopping.signal, waitMs: () => leaderWaitMs(SHUTDOWN) },
+        master: member && { member, masterCount: this.#masterCount },
+      },
+    );
   }
 
   #startCommand(leadership: Leadership, signal: AbortSignal): StartedCommand {

@@ -14,13 +14,15 @@ import { STORAGE_FAULTS } from "./storage.ts";
 import { VANISHING_NODES } from "./vanishing_nodes.ts";
 import { World } from "./world.ts";
 
-export const TIMINGS = [[1500, 125], [2000, 200], [3300, 250], [4000, 250], [4000, 2000], [
-  10_000,
-  2000,
-], [
-  40_000,
-  2000,
-]] as const;
+export const TIMINGS = [
+  [1500, 125],
+  [2000, 200],
+  [3300, 250],
+  [4000, 250],
+  [4000, 2000],
+  [10_000, 2000],
+  [40_000, 2000],
+] as const;
 const PRIORITIES = [0, 0, 5, 10];
 const EPISODES = 8;
 

@@ -30,11 +30,10 @@ for (const [outage, [ms, cause]] of Object.entries(OUTAGES)) {
     assert.equal(a.leadership!.failsafe?.kind, "active");
     const { counter } = cluster;
     await world.run(LONG_MS);
-    assert.deepEqual([a.isLeading, cluster.commandCount, a.leadership!.failsafe?.kind], [
-      true,
-      1,
-      "ready",
-    ]);
+    assert.deepEqual(
+      [a.isLeading, cluster.commandCount, a.leadership!.failsafe?.kind],
+      [true, 1, "ready"],
+    );
     assert.ok(cluster.counter > counter);
   }, { hasTokens: false });
 }

@@ -33,18 +33,21 @@ export class S3Directory implements AsyncDisposable {
     this.server = S3Server.start(options);
     const whole = url ?? `s3://${this.server.bucket}/flink/cluster`;
     const path = new URL(whole).pathname;
-    this.storage = openS3Storage({ scheme: "s3", url: whole, path }, {
-      timeoutMs,
-      s3: {
-        endpoint: this.server.endpoint,
-        accessKey: ACCESS_KEY,
-        secretKey: SECRET_KEY,
-        pathStyle: true,
-        ...s3,
+    this.storage = openS3Storage(
+      { scheme: "s3", url: whole, path },
+      {
+        timeoutMs,
+        s3: {
+          endpoint: this.server.endpoint,
+          accessKey: ACCESS_KEY,
+          secretKey: SECRET_KEY,
+          pathStyle: true,
+          ...s3,
+        },
+        hdfs: { nameNodes: [] },
+        logger: this.log.logger,
       },
-      hdfs: { nameNodes: [] },
-      logger: this.log.logger,
-    });
+    );
   }
 
   /** The keys of all objects, sorted. */

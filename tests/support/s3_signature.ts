@@ -55,13 +55,10 @@ export function signatureFault(
   if (unsigned.length > 0) {
     return { code: "AccessDenied", message: `Headers are not signed: ${unsigned.join(", ")}` };
   }
-  const expected = signatureOf({ method, url, headers }, {
-    secretKey: known.secretKey,
-    day,
-    date,
-    region,
-    names,
-  });
+  const expected = signatureOf(
+    { method, url, headers },
+    { secretKey: known.secretKey, day, date, region, names },
+  );
   if (signature === expected) return undefined;
   return { code: "SignatureDoesNotMatch", message: "The signature is not the one calculated" };
 }

@@ -49,16 +49,19 @@ export class HiddenTexts {
   /** Each chunk has whole events. A TransformStream would read ahead, and so conceal a client that does not read. */
   #hideInEvents(events: ReadableStream<Uint8Array>): ReadableStream<Uint8Array> {
     const reader = events.getReader();
-    return new ReadableStream({
-      start: (controller) => void reader.closed.catch((error) => controller.error(error)),
-      pull: async (controller) => {
-        const { done, value } = await reader.read();
-        if (done) return controller.close();
-        if (!this.#chunks.has(value)) this.#chunks.set(value, this.#hide(value, "json"));
-        controller.enqueue(this.#chunks.get(value)!);
+    return new ReadableStream(
+      {
+        start: (controller) => void reader.closed.catch((error) => controller.error(error)),
+        pull: async (controller) => {
+          const { done, value } = await reader.read();
+          if (done) return controller.close();
+          if (!this.#chunks.has(value)) this.#chunks.set(value, this.#hide(value, "json"));
+          controller.enqueue(this.#chunks.get(value)!);
+        },
+        cancel: (reason) => reader.cancel(reason),
       },
-      cancel: (reason) => reader.cancel(reason),
-    }, { highWaterMark: 0 });
+      { highWaterMark: 0 },
+    );
   }
 
   #hide(bytes: Uint8Array, syntax: Syntax): Uint8Array {

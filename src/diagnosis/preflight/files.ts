@@ -115,10 +115,10 @@ function masterNeeds(configuration: Configuration, place: ProgramPlace): Need[] 
   }
   const check = configuration.hostCheck?.target;
   if (check?.kind === "command") addProgram(KEYS.hostCheck, check.argv);
-  const checks = [[KEYS.jobmanagerReadyCaFile, command?.ready], [
-    KEYS.hostCheckCaFile,
-    check,
-  ]] as const;
+  const checks = [
+    [KEYS.jobmanagerReadyCaFile, command?.ready],
+    [KEYS.hostCheckCaFile, check],
+  ] as const;
   for (const [key, target] of checks) {
     const caFile = target?.kind === "http" ? target.caFile : undefined;
     if (caFile === undefined) continue;

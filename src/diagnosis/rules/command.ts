@@ -120,13 +120,12 @@ export function stepText({ unit, kind, forMs }: UnitStep): string {
 export function commandLog(master: string, { units, unitStep }: UnitReport = {}): string {
   if (units?.length) {
     const suspects = units.filter(({ state }) => state === "failed" || state === "changing");
-    const names = (suspects.length > 0
-      ? suspects
-      : unitStep
-      ? [{ name: unitStep.unit }]
-      : units.slice(-MAX_JOURNALS)).map(({ name }) =>
-        `-u ${quoted(name)}`
-      );
+    const names =
+      (suspects.length > 0
+        ? suspects
+        : unitStep
+        ? [{ name: unitStep.unit }]
+        : units.slice(-MAX_JOURNALS)).map(({ name }) => `-u ${quoted(name)}`);
     return `\`journalctl ${names.join(" ")}\` on that host`;
   }
   const port = /:(\d+)$/.exec(master)?.[1] ?? "PORT";

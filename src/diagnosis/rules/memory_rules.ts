@@ -88,11 +88,10 @@ export const MEMORY_RULES: readonly Rule[] = [
         answer.kind === "master" || name === newest
       );
       const doubt = isCertain ? "" : ", unless a master that does not answer has led since";
-      const files = newest === undefined || !masters.some(({ status }) =>
-          status.lostState!.hasFiles
-        )
-        ? ""
-        : `${newest} has led last${doubt}, so its host has the newest files: \`masterd state save\` there continues with them. `;
+      const files =
+        newest === undefined || !masters.some(({ status }) => status.lostState!.hasFiles)
+          ? ""
+          : `${newest} has led last${doubt}, so its host has the newest files: \`masterd state save\` there continues with them. `;
       return `ZooKeeper lacks the state that this cluster had, so ${effect}. ${files}` +
         `${IMPORT} restores an export, and ${ACCEPT} continues with what ZooKeeper has: no state, or another one`;
     },

@@ -11,11 +11,13 @@ export const PORT_TAKEN_ON_STANDBY: Rule = rule({
   when: (snapshot) => some(answering(snapshot).filter((master) => hasStranger(master, snapshot))),
   sentence: (masters) =>
     `The program may not start after a failover: ${
-      listedInFull(masters.map(({ name, status: { checkPort } }) =>
-        `${checkPort!.stranger} holds port ${
-          checkPort!.port
-        } of the health check on the standby ${name}`
-      ))
+      listedInFull(
+        masters.map(({ name, status: { checkPort } }) =>
+          `${checkPort!.stranger} holds port ${
+            checkPort!.port
+          } of the health check on the standby ${name}`
+        ),
+      )
     }`,
   advice: () =>
     "Stop that process (`ss -ltnp` as root shows it), and find out what has started it, such as certbot's nginx plugin",

@@ -226,9 +226,11 @@ export const ZOOKEEPER_RULES: readonly Rule[] = [
     sentence: (missing, { servers = [] }) =>
       `${missing.length} of ` +
       `${counted(servers.length, "ZooKeeper server")} ${verb(missing, "does", "do")} not serve: ` +
-      listedInFull(missing.map((server) =>
-        `${server.isWitness ? "the witness " : ""}${server.name} (${whyNot(server)})`
-      )),
+      listedInFull(
+        missing.map((server) =>
+          `${server.isWitness ? "the witness " : ""}${server.name} (${whyNot(server)})`
+        ),
+      ),
     advice: (missing, snapshot) =>
       membersOf(missing).every(isWaiting)
         ? explainWait(membersOf(snapshot.servers!))?.advice

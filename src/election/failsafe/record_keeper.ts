@@ -153,12 +153,10 @@ export class RecordKeeper {
     const kept = members.filter((one) =>
       !isComplete && now < (this.#removals.get(one.participant) ?? Infinity)
     );
-    return planMembership({ members: kept, incompatible, known }, {
-      leader,
-      masters,
-      queue,
-      masterCount,
-    });
+    return planMembership(
+      { members: kept, incompatible, known },
+      { leader, masters, queue, masterCount },
+    );
   }
 
   async #write(

@@ -110,12 +110,10 @@ export class ApplicationStore {
           },
         );
       } else {
-        steps.push({ kind: "delete", path, version }, {
-          kind: "create",
-          path: dismissal,
-          data: new Uint8Array(),
-          acl,
-        });
+        steps.push(
+          { kind: "delete", path, version },
+          { kind: "create", path: dismissal, data: new Uint8Array(), acl },
+        );
       }
       await zk.multi(steps, { signal });
     });

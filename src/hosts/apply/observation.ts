@@ -331,9 +331,8 @@ function findSurplus(
     const isBarred = !answer && findMaintenance(snapshot?.election.removals, host.name);
     if (daemons.length === 0 || isBarred) return [];
     const place = leader && parsePlace(leader.name);
-    const leads = place !== undefined && ports.some((port) =>
-      (port ?? place.port) === place.port
-    ) &&
+    const leads = place !== undefined &&
+      ports.some((port) => (port ?? place.port) === place.port) &&
       former.master.concat(host).some((other) =>
         isHere(other) && normalHost(other.name) === normalHost(place.host)
       );

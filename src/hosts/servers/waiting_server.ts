@@ -119,9 +119,10 @@ function listen(server: WaitingServer): Listener[] {
   const key = keyOf(server);
   const tls = key && { ...key, requiresClientCertificate: false };
   try {
-    return listenAt({ ...waitingListener(zooCfg, findZooServer(zooCfg, peerId)!), tls }, {
-      warn: log,
-    });
+    return listenAt(
+      { ...waitingListener(zooCfg, findZooServer(zooCfg, peerId)!), tls },
+      { warn: log },
+    );
   } catch (cause) {
     throw cause instanceof ListenError ? new StartError(cause.message, { cause }) : cause;
   }

@@ -332,10 +332,10 @@ export class HistoryWriter implements MasterObserver, AsyncDisposable {
     return async (history) => {
       const [newest] = history;
       const { predecessor, followsOutage } = leaderChange;
-      cause ??= await causeOf({ newest, predecessor, followsOutage }, {
-        ask: this.#options.ask,
-        signal,
-      });
+      cause ??= await causeOf(
+        { newest, predecessor, followsOutage },
+        { ask: this.#options.ask, signal },
+      );
       const isNewest = String(predecessor?.details?.epoch) === newest?.epoch;
       // A leader that has lost its lease, but not its session, stops serving long before it can withdraw.
       const isEndUnknown = isNewest && !this.#failoverTimer.sawSilence &&

@@ -312,10 +312,13 @@ export class Notifier {
     if (first === undefined) return [];
     const key = `${first.event.id} ${first.member}`;
     if (this.#first?.key !== key) this.#first = { key, since: monotonicNow() };
-    return assignEvents({ ...view, record: { ...view.record, pending } }, {
-      isFailing: this.#outbox.isPausing(first.event.id),
-      ageMs: monotonicNow() - this.#first.since,
-    });
+    return assignEvents(
+      { ...view, record: { ...view.record, pending } },
+      {
+        isFailing: this.#outbox.isPausing(first.event.id),
+        ageMs: monotonicNow() - this.#first.since,
+      },
+    );
   }
 
   async #write(view: RecordView, record: NotifyRecord, signal: AbortSignal): Promise<boolean> {

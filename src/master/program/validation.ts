@@ -86,14 +86,17 @@ export class Validation {
     if (this.#hasSurvivor) return this.#report({ problem: "its last run still hangs", output: [] });
     let output: readonly string[] = [];
     const argv = confined(script.argv, confinement);
-    const problem = await runScript({ ...script, argv, environment }, {
-      onLastLines: (lines) => output = lines,
-      onSurvivor: (exit) => {
-        this.#hasSurvivor = true;
-        void exit.finally(() => this.#hasSurvivor = false);
+    const problem = await runScript(
+      { ...script, argv, environment },
+      {
+        onLastLines: (lines) => output = lines,
+        onSurvivor: (exit) => {
+          this.#hasSurvivor = true;
+          void exit.finally(() => this.#hasSurvivor = false);
+        },
+        signal,
       },
-      signal,
-    });
+    );
     signal.throwIfAborted();
     this.#report(problem === undefined ? undefined : { problem, output });
   }

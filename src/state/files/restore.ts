@@ -245,9 +245,11 @@ export class Backup {
       this.#error ??= error as Error;
     }
     if (this.#error === undefined) logger.info("local files replaced", fields);
-    else {logger.warn("local files replaced, but their backup failed", {
+    else {
+      logger.warn("local files replaced, but their backup failed", {
         ...fields,
         error: this.#error,
-      });}
+      });
+    }
   }
 }

@@ -48,15 +48,18 @@ export async function openDevice(
     ];
     let code: number | undefined;
     let lines: string[] = [];
-    const problem = await runScript({
-      argv: [agent],
-      environment: agentEnvironment(),
-      // A key for SSH can be next to the options, where it is deployed and protected with them.
-      cwd: join(confDir, FENCE_DIRECTORY),
-      timeoutMs: callTimeoutMs(options, { action, isPatient }),
-      // Without an action, an agent reboots the host. So it comes first, in case this process dies while it writes.
-      input: `action=${action}\n${given.map(formatOption).join("\n")}\n`,
-    }, { onExit: (exit) => code = exit, onLastLines: (last) => lines = last, signal });
+    const problem = await runScript(
+      {
+        argv: [agent],
+        environment: agentEnvironment(),
+        // A key for SSH can be next to the options, where it is deployed and protected with them.
+        cwd: join(confDir, FENCE_DIRECTORY),
+        timeoutMs: callTimeoutMs(options, { action, isPatient }),
+        // Without an action, an agent reboots the host. So it comes first, in case this process dies while it writes.
+        input: `action=${action}\n${given.map(formatOption).join("\n")}\n`,
+      },
+      { onExit: (exit) => code = exit, onLastLines: (last) => lines = last, signal },
+    );
     const isOff = action === "status" && code === EXIT_OFF && !hasFailedToStart(lines.join("\n"));
     if (problem === undefined || isOff) return code;
     signal.throwIfAborted();

@@ -83,11 +83,10 @@ async function runInWorkingDirectory(
   const problem = await limited(
     options,
     ({ environment, timeoutMs, signal }) =>
-      runScript({ argv, environment, timeoutMs }, {
-        onExit: () => hasExited = true,
-        onSurvivor: (exit) => survivor = exit,
-        signal,
-      }),
+      runScript(
+        { argv, environment, timeoutMs },
+        { onExit: () => hasExited = true, onSurvivor: (exit) => survivor = exit, signal },
+      ),
   );
   // A stall leaves at most one survivor, which must not prevent the next checks.
   if (!hasExited && await detectStall(options.signal)) return await runDuringStall(argv, options);
@@ -102,10 +101,13 @@ async function runDuringStall(argv: Argv, options: ProbeOptions): Promise<string
   // Otherwise `test ! -e drained` would pass because it cannot see the file.
   const problem = failingCommands.has(argv.join(" "))
     ? "the check has failed before"
-    : await limited(options, ({ environment, timeoutMs, onSurvivor, signal }) =>
-      runScript({ argv, environment, timeoutMs, cwd: SUBSTITUTE_DIRECTORY }, {
-        onSurvivor,
-        signal,
-      }));
+    : await limited(
+      options,
+      ({ environment, timeoutMs, onSurvivor, signal }) =>
+        runScript(
+          { argv, environment, timeoutMs, cwd: SUBSTITUTE_DIRECTORY },
+          { onSurvivor, signal },
+        ),
+    );
   return problem && `the working directory does not respond: ${problem}`;
 }

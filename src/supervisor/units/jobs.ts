@@ -93,11 +93,14 @@ export class UnitJobs {
     if (kind === "resource") this.#host.judgeResource(name, units.get(name)!);
     gates.set(name, "starting", kind === "mount" || kind === "resource");
     let failure: StartFailure | undefined;
-    const overdue = await this.#limit({ unit: name, kind: "starting" }, {
-      act: async (signal) => void (failure = await this.#start(member, signal)),
-      limitMs: () => this.#limits().startMs,
-      signal,
-    });
+    const overdue = await this.#limit(
+      { unit: name, kind: "starting" },
+      {
+        act: async (signal) => void (failure = await this.#start(member, signal)),
+        limitMs: () => this.#limits().startMs,
+        signal,
+      },
+    );
     if (overdue) return { error: overdue, isLate: true };
     gates.set(name, "starting", false);
     if (kind === "resource" && !failure) {
@@ -121,14 +124,17 @@ export class UnitJobs {
       return "stopped";
     }
     let unit: UnitProperties = {};
-    const overdue = await this.#limit({ unit: name, kind: "stopping" }, {
-      act: async (signal) => void (unit = await this.#stop(member, signal)),
-      limitMs: () =>
-        maxMs === undefined
-          ? this.#limits().stopMs
-          : Math.min(maxMs, this.#limits().stopMs ?? maxMs),
-      signal,
-    });
+    const overdue = await this.#limit(
+      { unit: name, kind: "stopping" },
+      {
+        act: async (signal) => void (unit = await this.#stop(member, signal)),
+        limitMs: () =>
+          maxMs === undefined
+            ? this.#limits().stopMs
+            : Math.min(maxMs, this.#limits().stopMs ?? maxMs),
+        signal,
+      },
+    );
     if (kind === "mount") {
       const isHeld = host.isLastMountOfDisk(member)
         ? host.isPresent(member)

@@ -83,10 +83,10 @@ export function addAddress(ip: PlacedIp, lifetimeS: number): void {
   // Without `noDad`, the address is unusable for a second. With a preferred lifetime, the host would use it for
   // its own connections. Without `noPrefixRoute`, it would get a needless route.
   const attributes: Attribute[] = isIPv6(ip.address)
-    ? [[IFA.cacheInfo, uint32(0, lifetimeS, 0, 0)], [
-      IFA.flags,
-      uint32(IFA_F.noDad | IFA_F.noPrefixRoute),
-    ]]
+    ? [
+      [IFA.cacheInfo, uint32(0, lifetimeS, 0, 0)],
+      [IFA.flags, uint32(IFA_F.noDad | IFA_F.noPrefixRoute)],
+    ]
     : [[IFA.cacheInfo, uint32(lifetimeS, lifetimeS, 0, 0)]];
   try {
     change(RTM.newAddress, addressMessage(added, attributes), { isNew: true });

@@ -124,11 +124,10 @@ async function kill(
   if (isPartOfCommand) return trySignal(-child.pid, "SIGKILL");
   const { signal } = new AbortController();
   // The group is killed even if the search fails.
-  await killProcesses({ id }, {
-    group: child.pid,
-    isSuspect: ({ pid }) => mayBeNewer(pid, child.pid),
-    signal,
-  }).catch(() => {});
+  await killProcesses(
+    { id },
+    { group: child.pid, isSuspect: ({ pid }) => mayBeNewer(pid, child.pid), signal },
+  ).catch(() => {});
   await abandonAfter(() => child.status, { act: "Its exit", timeoutMs: EXIT_LIMIT_MS })
     .catch(() => onSurvivor?.(child.status));
 }

@@ -116,11 +116,10 @@ async function open(target: Target, tls: TlsClientSettings | undefined): Promise
   const [{ hostname: address, port }, { serverName, signal }] = target;
   const { connectTls } = await import("../../net/tls/connect.ts");
   const omitsName = sharedKeyOf(tls) !== undefined || !JAVA_SERVER_NAME.test(serverName);
-  return await connectTls({ address, port, serverName, omitsName }, {
-    ...tls,
-    openTcp: connectTcpEagerly,
-    signal,
-  });
+  return await connectTls(
+    { address, port, serverName, omitsName },
+    { ...tls, openTcp: connectTcpEagerly, signal },
+  );
 }
 
 /** A server closes connections of the wrong protocol without a reason, so this tries both. It sends no credentials. */

@@ -157,10 +157,13 @@ Deno.test("clusters reports nodes that it may not read, and reads them with auth
   assert.equal(code, 0);
   assert.deepEqual(states(out), [["/closed", "unreadable"], ["/open", "dead"]]);
   const checked = await clusters(server.address, "--check", "-z", "open");
-  assert.deepEqual([checked.code, checked.errors], [2, [
-    "/closed: unknown: Its znodes cannot be read",
-    "/open: critical: No master is running",
-  ]]);
+  assert.deepEqual(
+    [checked.code, checked.errors],
+    [2, [
+      "/closed: unknown: Its znodes cannot be read",
+      "/open: critical: No master is running",
+    ]],
+  );
   const authorization = "-Dhigh-availability.zookeeper.client.authorization=digest:masterd:secret";
   const allowed = await clusters(server.address, authorization);
   assert.deepEqual(states(allowed.out), [["/closed", "dead"], ["/open", "dead"]]);
@@ -177,10 +180,10 @@ Deno.test("clusters reports that a huge tree was searched only partly, and finds
     await zk.multi(steps, { signal: testTimeout() });
   }
   const { code, out, errors } = await clusters(server.address);
-  assert.deepEqual({ code, errors }, {
-    code: 1,
-    errors: ["masterd: there are too many znodes: the list may be incomplete"],
-  });
+  assert.deepEqual(
+    { code, errors },
+    { code: 1, errors: ["masterd: there are too many znodes: the list may be incomplete"] },
+  );
   assert.match(out[1]!, /^\/cluster_one +dead .*\(configured here\)$/);
   assert.equal(out.length, 2);
 });

@@ -29,17 +29,20 @@ Deno.test("a restart of the servers is announced to all clusters, also by one th
     );
   const base = testConfiguration();
   {
-    await using _ = await openServerOperation({
-      ...base,
-      notify: undefined,
-      highAvailability: { ...base.highAvailability, mode: { kind: "zookeeper" } },
-      zookeeper: {
-        ...base.zookeeper,
-        quorum: server.address,
-        root: "/flink",
-        namespace: "/flink/own",
+    await using _ = await openServerOperation(
+      {
+        ...base,
+        notify: undefined,
+        highAvailability: { ...base.highAvailability, mode: { kind: "zookeeper" } },
+        zookeeper: {
+          ...base.zookeeper,
+          quorum: server.address,
+          root: "/flink",
+          namespace: "/flink/own",
+        },
       },
-    }, { signal });
+      { signal },
+    );
     assert.deepEqual(await marks(), ["cluster", "servers", "servers", "servers"]);
   }
   await until(marks, (all) => all.every((mark) => mark === undefined));

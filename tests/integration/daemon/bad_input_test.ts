@@ -186,13 +186,17 @@ Deno.test("start-cluster.sh accepts masters and workers files with CRLF and tabs
     workers: "# none\r\n\t\r\n",
   });
   const { code, out, errors } = await scripts.run("start-cluster.sh");
-  assert.deepEqual({ code, out }, {
-    code: 0,
-    out: [
-      "Starting HA cluster with 1 masters and 1 peers in ZooKeeper quorum.",
-      "Starting standalonesession daemon on host localhost.",
-    ],
-  }, errors);
+  assert.deepEqual(
+    { code, out },
+    {
+      code: 0,
+      out: [
+        "Starting HA cluster with 1 masters and 1 peers in ZooKeeper quorum.",
+        "Starting standalonesession daemon on host localhost.",
+      ],
+    },
+    errors,
+  );
 });
 
 Deno.test("jobmanager.sh start names the port in use, exits with 1 and leaves nothing behind", async (t) => {

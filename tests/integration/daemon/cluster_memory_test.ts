@@ -6,8 +6,7 @@ import { until } from "../../support/until.ts";
 const RENAME = "echo 'high-availability.cluster-id: /shop' >>conf/flink-conf.yaml";
 const UNDO = "sed -i '$d' conf/flink-conf.yaml";
 /** Notes how many jobs it has found. */
-const WITH_FILES = (directory: string): string =>
-  `masterd.failsafe: true
+const WITH_FILES = (directory: string): string => `masterd.failsafe: true
 masterd.jobmanager.command: sh -c 'mkdir -p data; touch data/jobs; wc -l <data/jobs >>${directory}.starts; exec sleep 1000'
 masterd.jobmanager.files: data/`;
 

@@ -10,12 +10,10 @@ import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { StateApiClient, stateCluster } from "../../support/daemons/state_api.ts";
 
-const FILES = ["rest", "internal"].map((port) =>
-  `masterd.${port}.tls.cert-file: host.pem
+const FILES = ["rest", "internal"].map((port) => `masterd.${port}.tls.cert-file: host.pem
 masterd.${port}.tls.key-file: host.key
 masterd.${port}.tls.ca-file: ca.pem
-`
-).join("");
+`).join("");
 const MUTUAL =
   `${FILES}security.ssl.enabled: true\nsecurity.ssl.rest.authentication-enabled: true\n`;
 

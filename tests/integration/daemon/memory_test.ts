@@ -37,11 +37,11 @@ Deno.test("a master that may not lock its program leads, and doctor has a note",
 });
 
 Deno.test("a large file is saved to a directory and restored with few copies in memory", async () => {
-  await using cluster = await filesCluster((directory) =>
-    `high-availability.storageDir: ${directory}/storage
+  await using cluster = await filesCluster((
+    directory,
+  ) => `high-availability.storageDir: ${directory}/storage
 masterd.jobmanager.command: sleep 1000
-masterd.jobmanager.files: data`
-  );
+masterd.jobmanager.files: data`);
   const { a, b } = cluster;
   const content = randomBytes(40 * 2 ** 20);
   await a.start("leader");

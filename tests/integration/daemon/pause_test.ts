@@ -42,9 +42,10 @@ Deno.test("masterd pause prevents failovers, and masterd resume allows them agai
   await using _ = cluster;
   const [first, second] = cluster.names;
   const paused = await pause(cluster, "--reason", "switch replaced");
-  assert.deepEqual([paused.code, paused.outcome, paused.paused.reason], [
-    ...[0, "paused", "switch replaced"],
-  ]);
+  assert.deepEqual(
+    [paused.code, paused.outcome, paused.paused.reason],
+    [...[0, "paused", "switch replaced"]],
+  );
   assert.match(paused.paused.by, /^\S+@\S+$/);
   assert.ok(paused.leader.startsWith(`${first} (epoch `));
   const again = await pause(cluster, "--reason", "other");

@@ -24,13 +24,11 @@ frontend web
   http-request auth unless { http_auth(people) }
   use_backend %[path,field(2,/)]
 ${
-    masterPorts.map((port, index) =>
-      `backend node${index}.invalid
+  masterPorts.map((port, index) => `backend node${index}.invalid
   http-request replace-path /[^/]+(.*) \\1
   server master localhost:${port}
-`
-    ).join("")
-  }`;
+`).join("")
+}`;
 }
 
 Deno.test("masters on loopback have the right status and links behind a proxy with a password", async () => {

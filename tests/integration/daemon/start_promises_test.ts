@@ -36,10 +36,10 @@ function blockUntilExists(path: string): boolean {
 
 function question(port: number): string {
   const peers = { secrets: () => [SECRET] };
-  const signer = new Signer({ participant: `127.0.0.1:${port}`, memberId: "unknown" }, {
-    cluster: "/flink/cluster_one",
-    peers,
-  });
+  const signer = new Signer(
+    { participant: `127.0.0.1:${port}`, memberId: "unknown" },
+    { cluster: "/flink/cluster_one", peers },
+  );
   const terms = { leader: "other:8081", epoch: 7n, serial: 1, promiseMs: 600_000 };
   const body = JSON.stringify(signer.request(terms));
   return `POST ${FAILSAFE_PATH} HTTP/1.1\r\nhost: master\r\ncontent-type: application/json\r\n` +

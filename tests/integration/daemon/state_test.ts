@@ -53,11 +53,10 @@ Deno.test("the state API rejects a write that expects another version, and retur
   const { state } = own;
   const { version } = (await state.put("counter", "1", { "if-none-match": "*" })).json;
   const again = await state.put("counter", "2", { "if-none-match": "*" });
-  assert.deepEqual([again.status, again.json.kind, again.json.version], [
-    412,
-    "version-mismatch",
-    version,
-  ]);
+  assert.deepEqual(
+    [again.status, again.json.kind, again.json.version],
+    [412, "version-mismatch", version],
+  );
   assert.equal((await state.put("counter", "2", { "if-match": '"7"' })).status, 412);
   const absent = await state.put("other", "2", { "if-match": "*" });
   assert.deepEqual([absent.status, absent.json.version], [412, null]);

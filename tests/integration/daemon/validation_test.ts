@@ -44,10 +44,10 @@ masterd.jobmanager.validate: sh conf/test`);
     "a failure at the start is reported without its output, and is no defect",
     async () => {
       const status = await until(() => b.status(), (status) => "validationProblem" in status);
-      assert.deepEqual([status.validationProblem, status.fitness?.kind], [
-        "its exit code is 3",
-        "able",
-      ]);
+      assert.deepEqual(
+        [status.validationProblem, status.fitness?.kind],
+        ["its exit code is 3", "able"],
+      );
       assert.doesNotMatch(JSON.stringify(status), /hunter2/);
     },
   );

@@ -37,10 +37,10 @@ Deno.test("a write of the record needs the version and the leader's latch node",
   const { version, epoch } = await records.readLate(signal);
   assert.equal(epoch, String(leadership.epoch));
   const late = { record: { serial: 6, since: "" }, version: version!, epoch };
-  assert.deepEqual([await records.writeLate(late, signal), await records.writeLate(late, signal)], [
-    true,
-    false,
-  ]);
+  assert.deepEqual(
+    [await records.writeLate(late, signal), await records.writeLate(late, signal)],
+    [true, false],
+  );
 });
 
 Deno.test("the handler succeeds after the leader has recorded itself, and fails without a term", async () => {

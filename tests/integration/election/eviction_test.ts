@@ -41,10 +41,10 @@ Deno.test("a silent leader is evicted only if it has published its lease, and ke
   await silent.setData(path, registration(500));
   await using _ = await waiting;
   assert.ok(performance.now() - writtenAt >= 500);
-  assert.deepEqual([await silent.exists(path), await silent.exists(layout.connectionInfo)], [
-    undefined,
-    undefined,
-  ]);
+  assert.deepEqual(
+    [await silent.exists(path), await silent.exists(layout.connectionInfo)],
+    [undefined, undefined],
+  );
   done.abort();
   await evicting;
 });

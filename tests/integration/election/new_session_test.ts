@@ -21,10 +21,10 @@ class Daemon implements AsyncDisposable {
   constructor(quorum: string, zookeeper: Partial<Configuration["zookeeper"]> = {}) {
     const configuration = testConfiguration();
     const options = { sessionTimeoutMs: 1000, connectionTimeoutMs: 1000, ...zookeeper };
-    this.services = openZooKeeperServices({
-      ...configuration,
-      zookeeper: { ...configuration.zookeeper, quorum, ...options },
-    }, { logger: createLogger("test", { write: (line) => this.log.push(line) }) });
+    this.services = openZooKeeperServices(
+      { ...configuration, zookeeper: { ...configuration.zookeeper, quorum, ...options } },
+      { logger: createLogger("test", { write: (line) => this.log.push(line) }) },
+    );
   }
 
   campaign(): Promise<Leadership> {

@@ -141,9 +141,11 @@ Deno.test("pauseFailovers() pauses a failover as soon as the elected master wait
 Deno.test("pauseFailovers() keeps an existing pause, whatever its node contains", async () => {
   await using election = await TestElection.start();
   await pause(election, { isForced: true });
-  const again = await pauseFailovers(election.observer, { ...PAUSE, reason: "other" }, {
-    ...{ layout, acl: OPEN_ACL, isForced: true, timeoutMs: 10_000, signal },
-  });
+  const again = await pauseFailovers(
+    election.observer,
+    { ...PAUSE, reason: "other" },
+    { ...{ layout, acl: OPEN_ACL, isForced: true, timeoutMs: 10_000, signal } },
+  );
   assert.ok(again.kind === "paused" && !again.isNew && again.pause.reason === "disk");
   await election.observer.setData(layout.pause, new TextEncoder().encode('{"format":9,"by":7'));
   const damaged = await pause(election, { isForced: true });

@@ -29,15 +29,19 @@ function joinAfter(misses: number, observer: ZooKeeper, { zk, participant }: Can
 }
 
 function enter(zk: ZooKeeper, name: string, options?: Partial<EnterOptions>) {
-  return enterMaintenance(zk, { name, since: "2026-01-01T00:00:00Z", by: "test", reason: null }, {
-    layout,
-    acl: OPEN_ACL,
-    timeoutMs: LIMIT_MS,
-    isForced: false,
-    switchOver: (to) => Promise.resolve({ kind: "refused", problem: `${to} fails validation` }),
-    signal: testTimeout(),
-    ...options,
-  });
+  return enterMaintenance(
+    zk,
+    { name, since: "2026-01-01T00:00:00Z", by: "test", reason: null },
+    {
+      layout,
+      acl: OPEN_ACL,
+      timeoutMs: LIMIT_MS,
+      isForced: false,
+      switchOver: (to) => Promise.resolve({ kind: "refused", problem: `${to} fails validation` }),
+      signal: testTimeout(),
+      ...options,
+    },
+  );
 }
 
 for (const isForced of [false, true]) {

@@ -78,9 +78,7 @@ Deno.test("a launcher that received an incomplete command because its guard died
 });
 
 Deno.test("run() reports that the launcher is gone", async () => {
-  const command = new GuardedCommand({ id: "test" }, {
-    hasParentDeathSignal: false,
-  });
+  const command = new GuardedCommand({ id: "test" }, { hasParentDeathSignal: false });
   command.kill();
   await command.status;
   assert.deepEqual(await command.run({ command: ["env"], environment: {} }), { kind: "gone" });

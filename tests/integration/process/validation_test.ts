@@ -36,12 +36,10 @@ Deno.test("Validation confines the script, and keeps its last lines printable", 
     confinement: { withheld: ["SECRET"] },
   });
   const { problem, output } = (await validation.test(testTimeout()))!;
-  assert.deepEqual([problem, output.length, ...output.slice(-2)], [
-    "its exit code is 2",
-    10,
-    "50000",
-    "?[]",
-  ]);
+  assert.deepEqual(
+    [problem, output.length, ...output.slice(-2)],
+    ["its exit code is 2", 10, "50000", "?[]"],
+  );
 });
 
 Deno.test("Validation runs as the user of the command", { ignore: Deno.uid() !== 0 }, async () => {

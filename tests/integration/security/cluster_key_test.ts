@@ -45,9 +45,10 @@ Deno.test("WebClient sends a token neither to a master with another key, nor to 
     logger: createLogger("test", { write: () => {} }),
     answer({ url, headers }) {
       requests.push(`${new URL(url).protocol} ${headers.get("authorization")}`);
-      return Response.json({ error: "no token" }, {
-        status: headers.has("authorization") ? 200 : 401,
-      });
+      return Response.json(
+        { error: "no token" },
+        { status: headers.has("authorization") ? 200 : 401 },
+      );
     },
   });
   const get = async (directory: TestDirectory, host: string, settings: string[] = []) =>

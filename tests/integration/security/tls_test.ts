@@ -26,10 +26,13 @@ import { TestDirectory } from "../../support/test_directory.ts";
 /** Returns what it receives. */
 function startEcho(tls?: Partial<TlsServerSettings>) {
   const events: string[] = [];
-  const listener = listen({ hostname: "127.0.0.1", port: 0 }, {
-    tls: tls && { requiresClientCertificate: false, ...tls },
-    logger: { warn: (message) => events.push(message) },
-  });
+  const listener = listen(
+    { hostname: "127.0.0.1", port: 0 },
+    {
+      tls: tls && { requiresClientCertificate: false, ...tls },
+      logger: { warn: (message) => events.push(message) },
+    },
+  );
   const echo = async (client: Accepted) => {
     const { socket, subject } = await client.open();
     if (subject !== undefined) events.push(subject);

@@ -13,8 +13,8 @@ const MOUNT = 'truncate -s 16M "$0/image"; mkfs.ext4 -q "$0/image"; mkdir "$0/vo
 const RUN_AND_THAW = `${MOUNT}
   { timeout -s KILL ${TEST_TIMEOUT_MS / 1000} "$@" >&2 && echo passed; } |
     { trap '' INT TERM HUP; timeout ${
-  TEST_TIMEOUT_MS / 1000
-} cat || :; fsfreeze --unfreeze "$0/volume" 2>/dev/null || :; }`;
+      TEST_TIMEOUT_MS / 1000
+    } cat || :; fsfreeze --unfreeze "$0/volume" 2>/dev/null || :; }`;
 
 function inMountNamespace(script: string, args: string[]): Promise<Deno.CommandOutput> {
   return new Deno.Command("unshare", { args: ["--mount", "sh", "-ec", script, ...args] }).output();

@@ -107,10 +107,10 @@ Deno.test("clusters with the same name in two ZooKeeper ensembles can share a di
   for (const { store } of masters) {
     assert.deepEqual((await store.collect({ ...COLLECT, signal })).removed, []);
     const report = await checkState(store.reader, { readContents: true, signal });
-    assert.deepEqual({ problems: report.problems, orphans: report.orphans }, {
-      problems: [],
-      orphans: [],
-    });
+    assert.deepEqual(
+      { problems: report.problems, orphans: report.orphans },
+      { problems: [], orphans: [] },
+    );
   }
   await one.store.delete("a", { signal });
   assert.equal(await get(other, "a"), "of the other");

@@ -239,11 +239,10 @@ Deno.test("owners of a restored file", { ignore: !isRoot }, async (t) => {
   await t.step("a failed lookup stops no save", async () => {
     const packer = new Packer();
     const [file] = await files.save("a", { packer, host: new Error("no answer") });
-    assert.deepEqual([file!.uid, file!.names, packer.namesError?.message], [
-      40001,
-      undefined,
-      "no answer",
-    ]);
+    assert.deepEqual(
+      [file!.uid, file!.names, packer.namesError?.message],
+      [40001, undefined, "no answer"],
+    );
   });
 });
 

@@ -30,10 +30,11 @@ async function refused(
 }
 
 for (
-  const [status, code] of [[500, "InternalError"], [503, "SlowDown"], [
-    400,
-    "RequestTimeout",
-  ]] as const
+  const [status, code] of [
+    [500, "InternalError"],
+    [503, "SlowDown"],
+    [400, "RequestTimeout"],
+  ] as const
 ) {
   Deno.test(`a request that fails with ${code} is retried`, async () => {
     await using directory = S3Directory.start();

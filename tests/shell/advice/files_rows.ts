@@ -9,12 +9,10 @@ import type { Row, Site } from "./row.ts";
 type Hosts = Site & { a: FilesHost; b: FilesHost };
 
 export async function openHosts(): Promise<Hosts> {
-  const cluster = await filesCluster(() =>
-    `masterd.jobmanager.command: sleep 1000
+  const cluster = await filesCluster(() => `masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.files: data/, more/
 high-availability.cluster-id: /advice
-high-availability.zookeeper.client.session-timeout: 60 s`
-  );
+high-availability.zookeeper.client.session-timeout: 60 s`);
   const { a, b } = cluster;
   const type = (line: string) => b.home.run(...line.split(" ").slice(1));
   const hosts = { ...cluster, home: b.home.homeDir, type };

@@ -47,8 +47,8 @@ export class Service implements Site {
     await Deno.writeTextFile(`${home}/program`, PROGRAM, { mode: 0o755 });
     await service.sh(`mv conf conf.example
       masterd init --skip-checks localhost:${ports[0]} localhost:${
-      ports[1]
-    } -z advice --no-workers \
+        ports[1]
+      } -z advice --no-workers \
         --zookeeper-port ${serverPort} --failover-time 20s --storage-dir ${home}/storage \
         --command '${home}/program ${home}/conf/program.conf' --ready 'exec:test ! -e ${home}/slow' \
         -D masterd.zookeeper.server=embedded

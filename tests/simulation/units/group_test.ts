@@ -52,10 +52,10 @@ for (const [name, { file, ms, limits, end }] of Object.entries(TIMES)) {
     await host.open({ unitLimits: limits });
     await host.lead();
     const [events] = await Promise.all([host.stop(), assertStep(host, "stopping", ms)]);
-    assert.deepEqual([events, host.command.wasKilled], [
-      `${end} app, stopped db`,
-      end !== "stopped",
-    ]);
+    assert.deepEqual(
+      [events, host.command.wasKilled],
+      [`${end} app, stopped db`, end !== "stopped"],
+    );
   });
 }
 
@@ -229,10 +229,10 @@ test("a partial stop keeps the earlier units, and rests the checks", SHOP, async
   host.checkWith(() => host.hasProcesses("app"));
   assert.equal(await host.stop("db.service"), "stopped app, stopped db");
   await host.start("db");
-  assert.deepEqual([await host.eventsAfter(2 * MINUTE), host.states], [
-    "",
-    "active active inactive inactive",
-  ]);
+  assert.deepEqual(
+    [await host.eventsAfter(2 * MINUTE), host.states],
+    ["", "active active inactive inactive"],
+  );
   host.command.switch.set("running");
   assert.deepEqual([await host.eventsAfter(1000), host.isReady], ["start db, start app", true]);
 });

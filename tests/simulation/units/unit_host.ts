@@ -104,11 +104,10 @@ export class UnitHost extends Systemd {
       ...cleanup,
     };
     const deadline = this.world.now + afterStop.timeoutMs + 10;
-    const remains = await runAfterStop({ id: "a", afterStop }, {
-      logger: this.logger,
-      isForced: true,
-      unitSystem: this,
-    });
+    const remains = await runAfterStop(
+      { id: "a", afterStop },
+      { logger: this.logger, isForced: true, unitSystem: this },
+    );
     assert.ok(this.world.now < deadline, "the cleanup has exceeded after-stop-timeout");
     return remains?.reason;
   }

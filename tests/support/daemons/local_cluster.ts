@@ -169,13 +169,11 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
     const { homeDir } = this.home;
     const issuer = await createAuthority(`${homeDir}/ca`);
     const { certFile, keyFile } = await createCertificate(`${homeDir}/host`, { issuer });
-    const lines = ["rest", "internal"].map((port) =>
-      `security.ssl.${port}.enabled: true
+    const lines = ["rest", "internal"].map((port) => `security.ssl.${port}.enabled: true
 masterd.${port}.tls.ca-file: ${issuer.certFile}
 masterd.${port}.tls.cert-file: ${certFile}
 masterd.${port}.tls.key-file: ${keyFile}
-`
-    );
+`);
     await Deno.writeTextFile(`${homeDir}/conf/flink-conf.yaml`, lines.join(""), { append: true });
     const files = {
       caCerts: [await Deno.readTextFile(issuer.certFile)],

@@ -180,9 +180,12 @@ Deno.test("stateRoutes() rejects a partial or missing body", async () => {
     return { entry: entry(), isNew: false };
   };
   const nothing = await ask({ put }, "PUT", "/checkpoint");
-  assert.deepEqual([nothing.status, await nothing.json()], [411, {
-    error: "There is no body: for an empty entry, send Content-Length: 0",
-  }]);
+  assert.deepEqual(
+    [nothing.status, await nothing.json()],
+    [411, {
+      error: "There is no body: for an empty entry, send Content-Length: 0",
+    }],
+  );
 });
 
 Deno.test("stateRoutes() rejects a write with a version in the query", async () => {

@@ -62,9 +62,11 @@ Deno.test("findDirectories() returns conf in the working directory if there is n
 Deno.test("findDirectories() pairs /etc/masterd with /var/lib/masterd in a package", () => {
   const installed = { kind: "system", directory: "/usr/lib/masterd" };
   for (
-    const environment of [{}, { MASTERD_CONF_DIR: "/etc/masterd/" }, {
-      MASTERD_HOME: "/var/lib/masterd",
-    }]
+    const environment of [
+      {},
+      { MASTERD_CONF_DIR: "/etc/masterd/" },
+      { MASTERD_HOME: "/var/lib/masterd" },
+    ]
   ) {
     const context = { environment, workingDirectory: "/missing", package: installed };
     assert.deepEqual(

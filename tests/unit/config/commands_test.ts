@@ -61,11 +61,10 @@ Deno.test("loadConfiguration() gives units and hooks no command", async () => {
     const [key, kind] of [["units", "units"], ["before-start", "hooks"], ["after-stop", "hooks"]]
   ) {
     const { command } = (await load(`masterd.jobmanager.${key}: a\n`)).configuration.jobmanager;
-    assert.deepEqual([command?.kind, command?.argv, command?.standby], [
-      kind,
-      undefined,
-      undefined,
-    ]);
+    assert.deepEqual(
+      [command?.kind, command?.argv, command?.standby],
+      [kind, undefined, undefined],
+    );
   }
 });
 

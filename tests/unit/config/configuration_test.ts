@@ -206,11 +206,10 @@ Deno.test("loadConfiguration() prefers options to -D, -D to the environment, and
     zookeeperNamespace: "/three",
   });
   const { env, highAvailability } = loaded.configuration;
-  assert.deepEqual([env.pidDir, env.logDir, env.sshOptions], [
-    "/file/run",
-    "/environment/log",
-    ["-p", "2222"],
-  ]);
+  assert.deepEqual(
+    [env.pidDir, env.logDir, env.sshOptions],
+    ["/file/run", "/environment/log", ["-p", "2222"]],
+  );
   assert.equal(highAvailability.clusterId, "/three");
   const origins = [
     "env.pid.dir",

@@ -96,9 +96,10 @@ Deno.test("clusterDocument() reports a leader that does not answer, without data
   const leaderAnswer = { kind: "unreachable", cause: "refused" } as const;
   const document = documentOf(viewOfStandby({ leaderAnswer }));
   const { workers, workersCount, state, command, hasLeaderAnswered, lease } = document;
-  assert.deepEqual([workers, workersCount, state, command, hasLeaderAnswered, lease], [
-    ...[[], null, null, null, false, null],
-  ]);
+  assert.deepEqual(
+    [workers, workersCount, state, command, hasLeaderAnswered, lease],
+    [...[[], null, null, null, false, null]],
+  );
   assert.equal(document.verdict.severity, "critical");
 });
 

@@ -62,9 +62,13 @@ Deno.test("each failover time of the manual tolerates its stun in all setups wit
   const rows = [...PAGE.matchAll(/^\| (\d+) s +\| `(\d+)s`/gm)];
   assert.equal(rows.length, 4);
   const address = [KEYS.virtualIp.name, "10.0.0.9/24"] as const;
-  const setups = [[[], 0], [[UNIT, KILLED], reservedCleanupMs(2000, { endsWithKill: true })], [[
-    UNIT,
-  ], 2000]] as const;
+  const setups = [
+    [[], 0],
+    [[UNIT, KILLED], reservedCleanupMs(2000, { endsWithKill: true })],
+    [[
+      UNIT,
+    ], 2000],
+  ] as const;
   for (const [, stun, seconds] of rows) {
     for (const [settings, afterStopMs] of setups) {
       const given = new Map<string, string>([...settings, address]);

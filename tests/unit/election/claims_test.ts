@@ -40,10 +40,10 @@ Deno.test("an unreadable claim is not settled", () => {
 for (const secrets of [[], ["token"]]) {
   Deno.test(`with ${secrets.length} tokens, an answer holds only for its question, text and host`, () => {
     const signerOf = (memberId: string, keys: string[] = secrets): Signer =>
-      new Signer({ participant: "a:1", memberId }, {
-        cluster: "/c",
-        peers: { secrets: () => keys },
-      });
+      new Signer(
+        { participant: "a:1", memberId },
+        { cluster: "/c", peers: { secrets: () => keys } },
+      );
     const leader = signerOf("host/crashed");
     const question = leader.question();
     const answer = signerOf("host/restarted").answer(question, "anything");

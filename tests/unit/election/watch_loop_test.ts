@@ -97,10 +97,10 @@ Deno.test("watchUntil() rejects with the signal's reason, and leaves no timer", 
 
 Deno.test("keepWatching() retries an error without a change, and ends with the session", async () => {
   const zk = new FakeZooKeeper();
-  zk.faults.push({ operation: "exists", kind: "lost-before" }, {
-    operation: "exists",
-    kind: "NoAuth",
-  });
+  zk.faults.push(
+    { operation: "exists", kind: "lost-before" },
+    { operation: "exists", kind: "NoAuth" },
+  );
   const errors: string[] = [];
   await keepWatching(zk.asZooKeeper, async (round) => {
     await zk.exists("/a", round);

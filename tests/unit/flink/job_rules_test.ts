@@ -65,10 +65,10 @@ async function findingsFor(
     },
   );
   await using flink = await flinkWith([]);
-  const api = new RestApi({ host: "127.0.0.1", port: server.addr.port }, {
-    flink,
-    signal: new AbortController().signal,
-  });
+  const api = new RestApi(
+    { host: "127.0.0.1", port: server.addr.port },
+    { flink, signal: new AbortController().signal },
+  );
   const jobs = await Promise.all(
     (await api.jobs()).map(async (job) => ({ ...job, ...await api.health(job) })),
   );

@@ -14,10 +14,10 @@ async function onTwoHosts(settings: readonly string[], version?: string) {
   await using flink = await flinkWith(settings, { version });
   const both = { ...flink, jobManagers: ["a", "b"].map((host) => ({ host, port: 8081 })) };
   const launch = (kind: FlinkKind) =>
-    new Launch({ kind, host: localHost("localhost"), instance: 0 }, {
-      flink: both,
-      sessionFile: "session",
-    });
+    new Launch(
+      { kind, host: localHost("localhost"), instance: 0 },
+      { flink: both, sessionFile: "session" },
+    );
   return { flink: both, jobManager: launch("jobmanager"), taskManager: launch("taskmanager") };
 }
 

@@ -12,11 +12,10 @@ function order(roles: MasterRole[], lastPort = 8082, isOutage = false): string[]
 }
 
 Deno.test("masterStopOrder() stops the leader's host last, and the leader last on it", () => {
-  assert.deepEqual(order(["standby", "leader", "unreachable", "standby"]), [[
-    "master b:8082",
-    "c",
-    "a",
-  ], ["b"]]);
+  assert.deepEqual(order(["standby", "leader", "unreachable", "standby"]), [
+    ["master b:8082", "c", "a"],
+    ["b"],
+  ]);
 });
 
 Deno.test("masterStopOrder() stops the leader first during an outage of ZooKeeper", () => {

@@ -131,10 +131,10 @@ Deno.test("RollingRestart leaves hosts in maintenance alone, and suspends failba
   cluster.hostFailures.set("m3", { reason: "is off", exitCode: 255, isUnreachable: true });
   cluster.onRestart = () => assert.ok(cluster.isFailbackSuspended);
   await cluster.restartAll();
-  assert.deepEqual([cluster.steps, cluster.isFailbackSuspended], [
-    ["m2", "switchover", "m1"],
-    false,
-  ]);
+  assert.deepEqual(
+    [cluster.steps, cluster.isFailbackSuspended],
+    [["m2", "switchover", "m1"], false],
+  );
   cluster.inMaintenance.push("m1:8081");
   await assert.rejects(cluster.restartAll(), /only one master that is not in maintenance/);
 });

@@ -214,12 +214,15 @@ Deno.test("LeaderCommand does not take a slow server that already has the port f
     await delay(SLOW_ANSWER_MS, LIMIT);
     return new Response("ready");
   });
-  await using own = leaderCommand({}, {
-    ready: { kind: "http", url: `http://127.0.0.1:${oldCopy.addr.port}/` },
-    // The state shows the error of the check after half of this.
-    readyTimeoutMs: 8 * SLOW_ANSWER_MS,
-    health: { intervalMs: HOUR_MS, timeoutMs: HOUR_MS, failures: 1 },
-  });
+  await using own = leaderCommand(
+    {},
+    {
+      ready: { kind: "http", url: `http://127.0.0.1:${oldCopy.addr.port}/` },
+      // The state shows the error of the check after half of this.
+      readyTimeoutMs: 8 * SLOW_ANSWER_MS,
+      health: { intervalMs: HOUR_MS, timeoutMs: HOUR_MS, failures: 1 },
+    },
+  );
   await using _ = own.start();
   const isRefused = (state: CommandState) =>
     "checkError" in state && /had it before the command started/.test(state.checkError!);

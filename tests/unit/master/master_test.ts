@@ -129,10 +129,10 @@ Deno.test("runMaster() answers 503 and releases leadership, services and ports w
 
 Deno.test("runMaster() uses the first address with a free port", async () => {
   using taken = Deno.listen({ hostname: "127.0.0.1", port: 0 });
-  const addresses = [{ host: "a.example", webuiPort: taken.addr.port }, {
-    host: "b.example",
-    webuiPort: 0,
-  }];
+  const addresses = [
+    { host: "a.example", webuiPort: taken.addr.port },
+    { host: "b.example", webuiPort: 0 },
+  ];
   await using master = await startMaster({}, addresses);
   assert.match(master.url, /^http:\/\/b\.example:[1-9]/);
 });

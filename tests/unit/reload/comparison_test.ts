@@ -81,9 +81,12 @@ const ROWS: readonly (readonly [what: string, needs: string, after: Edit, before
     "high-availability.zookeeper.client.authorization.digest": "a:b",
   }],
   ["the cluster ID", "move", { [ID]: "/two" }],
-  ["the cluster ID of a single master", "stop", { "high-availability": "none", [ID]: "/two" }, {
-    "high-availability": "none",
-  }],
+  [
+    "the cluster ID of a single master",
+    "stop",
+    { "high-availability": "none", [ID]: "/two" },
+    { "high-availability": "none" },
+  ],
   ["the storage", "move", { [STORAGE]: "/srv/other" }],
   ["the mode", "stop", { "high-availability": "none" }],
   ["one server of the quorum", "restart", { [QUORUM]: `${A},${B},${D}` }],
@@ -101,21 +104,30 @@ const ROWS: readonly (readonly [what: string, needs: string, after: Edit, before
   ["TLS for Flink only", "restart", { "security.ssl.enabled": "true" }],
   ["the path of a certificate", "restart", { ...HTTPS, "masterd.rest.tls.cert-file": "/d" }, HTTPS],
   ["the first saved file", "stop", { "masterd.jobmanager.files": "/a" }],
-  ["a further saved file", "stop", { "masterd.jobmanager.files": "/a, /b" }, {
-    "masterd.jobmanager.files": "/a",
-  }],
-  ["one saved file less", "restart", { "masterd.jobmanager.files": "/a/" }, {
-    "masterd.jobmanager.files": "/a, /b",
-  }],
+  [
+    "a further saved file",
+    "stop",
+    { "masterd.jobmanager.files": "/a, /b" },
+    { "masterd.jobmanager.files": "/a" },
+  ],
+  [
+    "one saved file less",
+    "restart",
+    { "masterd.jobmanager.files": "/a/" },
+    { "masterd.jobmanager.files": "/a, /b" },
+  ],
   ["an added master", "reload", { masters: `${A}:8081\n${B}\n${C}` }],
   ["a removed master", "reload", { masters: `${A}:8081` }],
   ["a replaced master", "reload", { masters: `${A}:8081\n${D}` }],
   ["a priority", "reload", { masters: `${A}:8081 priority=5\n${B}` }],
   ["a comment and a default port", "", { masters: `# all\n${A}\n${B}:8081` }],
   ["the port of a master", "stop", { masters: `${A}:8082\n${B}` }],
-  ["the port of a stopped master", "reload", { masters: `${A}\n${C}:8082` }, {
-    masters: `${A}\n${C}`,
-  }],
+  [
+    "the port of a stopped master",
+    "reload",
+    { masters: `${A}\n${C}:8082` },
+    { masters: `${A}\n${C}` },
+  ],
   ["all masters", "stop", { masters: `${C}\n${D}` }],
   ["the default port", "restart stop", { "rest.port": "8082" }],
   ["the order and comments of zoo.cfg", "", {
@@ -129,10 +141,12 @@ const ROWS: readonly (readonly [what: string, needs: string, after: Edit, before
   ["an added server", "servers", { "zoo.cfg": servers(A, B, C, D) }],
   ["two added servers", "stop", { "zoo.cfg": servers(A, B, C, D, E) }],
   ["a second server", "stop", { "zoo.cfg": servers(A, B) }, { "zoo.cfg": servers(A) }],
-  ["an ensemble after the embedded server", "move stop", {}, {
-    "masterd.zookeeper.server": "embedded",
-    "zoo.cfg": servers(A),
-  }],
+  [
+    "an ensemble after the embedded server",
+    "move stop",
+    {},
+    { "masterd.zookeeper.server": "embedded", "zoo.cfg": servers(A) },
+  ],
   ["the host of the only server", "move", { "zoo.cfg": servers(B) }, { "zoo.cfg": servers(A) }],
   ["the IDs of all servers", "move", { "zoo.cfg": servers(B, C, A) }],
   ["the data directory", "move", { "zoo.cfg": `dataDir=/srv/zk\n${ENSEMBLE}` }],
@@ -141,9 +155,12 @@ const ROWS: readonly (readonly [what: string, needs: string, after: Edit, before
     "zoo.cfg": `clientPort=2181\nsecureClientPort=2281\n${ENSEMBLE}`,
   }],
   ["TLS between the servers", "stop", { "zoo.cfg": `sslQuorum=true\n${ENSEMBLE}` }],
-  ["TLS with port unification", "servers", {
-    "zoo.cfg": `portUnification=true\nsslQuorum=true\n${ENSEMBLE}`,
-  }, { "zoo.cfg": `portUnification=true\n${ENSEMBLE}` }],
+  [
+    "TLS with port unification",
+    "servers",
+    { "zoo.cfg": `portUnification=true\nsslQuorum=true\n${ENSEMBLE}` },
+    { "zoo.cfg": `portUnification=true\n${ENSEMBLE}` },
+  ],
 ];
 
 Deno.test("the comparison tells what each change needs", async () => {

@@ -10,10 +10,10 @@ import {
 
 Deno.test("Neighbors announces nothing after the deadline, even before the loss is signalled", async () => {
   const links = [{ index: 1, names: ["eth0"], hasNeighbors: true, isUp: true }];
-  const ip = placeAddress({ address: "192.0.2.9", prefixLength: 24, device: "eth0" }, {
-    addresses: [],
-    links,
-  });
+  const ip = placeAddress(
+    { address: "192.0.2.9", prefixLength: 24, device: "eth0" },
+    { addresses: [], links },
+  );
   const done = new AbortController();
   let announcements = 0;
   await new Neighbors({

@@ -143,10 +143,12 @@ async function pausesOf({ restart = RESTART, health }: Partial<Options>): Promis
 }
 
 Deno.test("runWithRestarts() reports a command that repeatedly exits immediately, and keeps restarting it (T28)", async () => {
-  assert.deepEqual(await pausesOf({}), [[1, undefined], [2, undefined], [4, "crash-loop"], [
-    4,
-    "crash-loop",
-  ]]);
+  assert.deepEqual(await pausesOf({}), [
+    [1, undefined],
+    [2, undefined],
+    [4, "crash-loop"],
+    [4, "crash-loop"],
+  ]);
 });
 
 Deno.test("runWithRestarts() does not count a long wait for readiness as a stable run", async () => {
@@ -161,11 +163,14 @@ Deno.test("runWithRestarts() immediately reports a program that does not exist",
   await using own = kept();
   own.system.onOrder = refuseToStart;
   const end = failing(await own.start());
-  assert.deepEqual([end.reason, end.lastEnd], ["cannot-start", {
-    cause: "not-started",
-    error: "Cannot run serve: none",
-    isGone: true,
-  }]);
+  assert.deepEqual(
+    [end.reason, end.lastEnd],
+    ["cannot-start", {
+      cause: "not-started",
+      error: "Cannot run serve: none",
+      isGone: true,
+    }],
+  );
   await own.log.line(/could not start the command.*Cannot run serve: none/);
 });
 

@@ -30,19 +30,16 @@ const TABLE: [string, readonly RunOutcome[], (number | string)[]][] = [
       "crash-loop",
     ],
   ],
-  ["resets the pause after a stable run", [crash, crash, stable, crash, crash], [
-    100,
-    200,
-    100,
-    100,
-    200,
-  ]],
-  ["counts a failure to start as an early exit", [crash, failure, crash, failure], [
-    100,
-    200,
-    350,
-    "cannot-start",
-  ]],
+  [
+    "resets the pause after a stable run",
+    [crash, crash, stable, crash, crash],
+    [100, 200, 100, 100, 200],
+  ],
+  [
+    "counts a failure to start as an early exit",
+    [crash, failure, crash, failure],
+    [100, 200, 350, "cannot-start"],
+  ],
   ["gives up immediately on a permanent error", [hopeless], ["cannot-start"]],
 ];
 

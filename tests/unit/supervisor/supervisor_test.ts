@@ -26,17 +26,20 @@ Deno.test("start() sends the guard the command and its deadline", async () => {
   const running = await own.supervisor.start(new FakeRunContext(deadline), LIMIT);
   assert.equal(running.pid, 42);
   const order = await own.system.guards[0]!.order("run");
-  assert.deepEqual({ ...order, deadline: null }, {
-    kind: "run",
-    command: ["serve", "--now"],
-    environment: { MASTERD_EPOCH: "7" },
-    deadline: null,
-    stopGraceMs: 0,
-    logFile: "/log/command.out",
-    logMaxBytes: 1000,
-    reportsUntracked: true,
-    logKept: 3,
-  });
+  assert.deepEqual(
+    { ...order, deadline: null },
+    {
+      kind: "run",
+      command: ["serve", "--now"],
+      environment: { MASTERD_EPOCH: "7" },
+      deadline: null,
+      stopGraceMs: 0,
+      logFile: "/log/command.out",
+      logMaxBytes: 1000,
+      reportsUntracked: true,
+      logKept: 3,
+    },
+  );
   assert.ok(order.deadline! <= deadline + CLOCK_AHEAD_MS);
   assert.ok(order.deadline! > performance.now() + CLOCK_AHEAD_MS);
 });

@@ -17,36 +17,39 @@ function withFailingRenewals(
 ): VirtualIps {
   const done = () => Promise.resolve();
   let orders = 0;
-  return new VirtualIps({ ips: [IP], removal: "kernel", guard: [], logger: SILENT_LOGGER }, {
-    startGuard: () => ({
-      async add() {
-        if (++orders === 1) return lifetimeS;
-        if (orders > 2) await stall;
-        throw new Error("no buffer space");
+  return new VirtualIps(
+    { ips: [IP], removal: "kernel", guard: [], logger: SILENT_LOGGER },
+    {
+      startGuard: () => ({
+        async add() {
+          if (++orders === 1) return lifetimeS;
+          if (orders > 2) await stall;
+          throw new Error("no buffer space");
+        },
+        exited: done(),
+        gone: NEVER,
+        isBusy: false,
+        send() {},
+        kill() {},
+        [Symbol.asyncDispose]: done,
+      }),
+      watchChanges: done,
+      findSettingProblem: () => undefined,
+      placeAddresses() {
+        const links = [{ index: 1, names: [IP.device], hasNeighbors: true, ...link }];
+        return Promise.resolve([placeAddress(IP, { addresses: [], links })]);
       },
-      exited: done(),
-      gone: NEVER,
-      isBusy: false,
-      send() {},
-      kill() {},
-      [Symbol.asyncDispose]: done,
-    }),
-    watchChanges: done,
-    findSettingProblem: () => undefined,
-    placeAddresses() {
-      const links = [{ index: 1, names: [IP.device], hasNeighbors: true, ...link }];
-      return Promise.resolve([placeAddress(IP, { addresses: [], links })]);
+      removeAddresses: done,
+      removeMovedAddresses: done,
+      missingCapabilities: () => [],
+      requireAnnouncer: done,
+      announceAddress: done,
+      findConflicts: () => Promise.resolve([]),
+      readRoutes: () => Promise.resolve([]),
+      watchRouteChanges: done,
+      sinceBootMs: () => 0,
     },
-    removeAddresses: done,
-    removeMovedAddresses: done,
-    missingCapabilities: () => [],
-    requireAnnouncer: done,
-    announceAddress: done,
-    findConflicts: () => Promise.resolve([]),
-    readRoutes: () => Promise.resolve([]),
-    watchRouteChanges: done,
-    sinceBootMs: () => 0,
-  });
+  );
 }
 
 Deno.test("An address is not missing after a failed renewal, but as soon as its link is down", async () => {

@@ -125,11 +125,14 @@ export async function stopCluster(context: CommandContext): Promise<number> {
   const { configuration } = await loadFor(context);
   return await runOperation(context, configuration, async (operation) => {
     const servers = await managedServers(configuration, operation);
-    return await stopDeployed({
-      masters: await configuredMasters(configuration),
-      workers: await configuredWorkers(configuration),
-      ...servers.length > 0 && { servers },
-    }, { ...operation, configuration });
+    return await stopDeployed(
+      {
+        masters: await configuredMasters(configuration),
+        workers: await configuredWorkers(configuration),
+        ...servers.length > 0 && { servers },
+      },
+      { ...operation, configuration },
+    );
   });
 }
 

@@ -73,8 +73,8 @@ function remoteScript(
 [ -e "$program" ] || program=${isFlink ? "masterd" : quoted(`${homeDir}/tools/masterd.sh`)}
 exec 3<&0
 MASTERD_HOME=${quoted(homeDir)} "$program" logs ${options} --config-dir ${
-    quoted(confDir)
-  } localhost </dev/null 3<&- &
+  quoted(confDir)
+} localhost </dev/null 3<&- &
 pid=$!
 { cat <&3; kill "$pid"; } >/dev/null 2>&1 &
 wait "$pid"`;

@@ -29,10 +29,10 @@ export const INSTALL_UNITS: Declaration = {
     ...NO_VALIDATE,
     ...DIRECTORY,
   },
-  examples: [["install-units", "Start the cluster, and let it survive reboots"], [
-    "install-units --local --restart",
-    "Apply the files that were copied to this host",
-  ]],
+  examples: [
+    ["install-units", "Start the cluster, and let it survive reboots"],
+    ["install-units --local --restart", "Apply the files that were copied to this host"],
+  ],
   permissions: HOST_ACCESS,
   load: async () => (await import("./units.ts")).install,
 };

@@ -202,10 +202,10 @@ export async function remove(context: CommandContext): Promise<number> {
     // A server that is down at the moment must not lose its unit while the others serve.
     const isInUse = (await managedServers(configuration, operation)).length > 0 &&
       await isServing(configuration.zookeeper, signal);
-    const code = await removeAllUnits({ keepsServers: keepsServers || isInUse }, {
-      ...operation,
-      listHosts,
-    });
+    const code = await removeAllUnits(
+      { keepsServers: keepsServers || isInUse },
+      { ...operation, listHosts },
+    );
     if (code !== EXIT_OK) return code;
     await releaseProgramUnits(configuration, { ...operation, isAll: true });
     await recordRetirement(configuration, signal);
@@ -261,10 +261,8 @@ export async function localSettings(
   // Unlike the path of this program, the link stays valid after a deployment.
   const link = join(programDirOf({ homeDir, package: context.package }), "masterd");
   const program = context.environment.MASTERD_BIN || (existsSync(link) ? link : ownProgram()[0]);
-  return await settingsFor({ kind: "standalonesession" }, {
-    configuration,
-    homeDir,
-    context,
-    program,
-  });
+  return await settingsFor(
+    { kind: "standalonesession" },
+    { configuration, homeDir, context, program },
+  );
 }

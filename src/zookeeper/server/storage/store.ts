@@ -164,14 +164,18 @@ export class Store {
     writer.rotate();
     const path = join(this.#directory, fileName("snapshot", zxid));
     const { databaseId } = this.#recovered!;
-    await writeSnapshot(path, { kind: "snapshot", databaseId, zxid, previousChecksum: 0 }, {
-      chunks,
-      finish: async () => {
-        const newest = writer.lastZxid;
-        await writer.flush();
-        return newest;
+    await writeSnapshot(
+      path,
+      { kind: "snapshot", databaseId, zxid, previousChecksum: 0 },
+      {
+        chunks,
+        finish: async () => {
+          const newest = writer.lastZxid;
+          await writer.flush();
+          return newest;
+        },
       },
-    });
+    );
   }
 }
 

@@ -175,11 +175,10 @@ export class Database {
    * all transactions that were applied before the last chunk was read.
    */
   snapshot(options: { chunkBytes?: number } = {}): Iterable<Uint8Array> {
-    return snapshotChunks({ tree: this.#tree, sessions: this.#sessions }, {
-      ...options,
-      startZxid: this.#lastZxid,
-      lastZxid: () => this.#lastZxid,
-    });
+    return snapshotChunks(
+      { tree: this.#tree, sessions: this.#sessions },
+      { ...options, startZxid: this.#lastZxid, lastZxid: () => this.#lastZxid },
+    );
   }
 
   #outcome(request: Request, requester: Requester, header: TransactionHeader): WriteOutcome {

@@ -231,11 +231,14 @@ async function assertAllViews(
     until(() => status("--wait", operations === "refused" ? "0.1" : "60"), isExpected),
   ]);
   const code = severity === "ok" ? 0 : 1;
-  assert.deepEqual([diagnosed.code, shown.code, waited.code], [
-    code,
-    ["paused", "maintenance-without-reserve"].includes(name) ? 0 : code,
-    operations === "refused" ? 75 : 0,
-  ]);
+  assert.deepEqual(
+    [diagnosed.code, shown.code, waited.code],
+    [
+      code,
+      ["paused", "maintenance-without-reserve"].includes(name) ? 0 : code,
+      operations === "refused" ? 75 : 0,
+    ],
+  );
   if (operations === "continue") return;
   await until(
     () => home.run("drill"),

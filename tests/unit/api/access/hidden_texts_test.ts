@@ -52,10 +52,13 @@ Deno.test("hideIn() covers pages and plain text", async () => {
 Deno.test("hideIn() reads an event only on demand, and passes a failure on at once", async () => {
   let reads = 0;
   let source!: ReadableStreamDefaultController<Uint8Array>;
-  const events = new ReadableStream<Uint8Array>({
-    start: (controller) => void (source = controller),
-    pull: () => source.enqueue(formatEvent("journal", privateText(`s3cret ${++reads}`))),
-  }, { highWaterMark: 0 });
+  const events = new ReadableStream<Uint8Array>(
+    {
+      start: (controller) => void (source = controller),
+      pull: () => source.enqueue(formatEvent("journal", privateText(`s3cret ${++reads}`))),
+    },
+    { highWaterMark: 0 },
+  );
   const reader = (await new HiddenTexts().hideIn(new Response(events, EVENTS))).body!.getReader();
   const text = new TextDecoder().decode((await reader.read()).value);
   assert.equal(text.replace(REFERENCE, "#"), 'event: journal\ndata: "#"\n\n');

@@ -13,9 +13,10 @@ function serve(answer: (request: Request) => Response | Promise<Response>): Http
 
 Deno.test("call() sends JSON and returns status and JSON", async () => {
   await using server = serve(async (request) =>
-    Response.json({ method: request.method, url: request.url, body: await request.json() }, {
-      status: 201,
-    })
+    Response.json(
+      { method: request.method, url: request.url, body: await request.json() },
+      { status: 201 },
+    )
   );
   for (const host of ["127.0.0.1", "[::1]"]) {
     const url = `http://${host}:${server.port}/a/b?c=d`;

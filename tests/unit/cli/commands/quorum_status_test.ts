@@ -125,9 +125,9 @@ Deno.test("quorum-status --json prints every field", async () => {
 Deno.test("quorum-status requires servers and a valid timeout", async () => {
   await using installation = await Installation.create({ "zoo.cfg": "clientPort=2181\n" });
   const { code, errors } = await installation.run(["quorum-status"]);
-  assert.deepEqual([code, errors], [
-    78,
-    ["conf/zoo.cfg: contains no servers; write server.N=host for each, with unique IDs"],
-  ]);
+  assert.deepEqual(
+    [code, errors],
+    [78, ["conf/zoo.cfg: contains no servers; write server.N=host for each, with unique IDs"]],
+  );
   assert.equal((await installation.run(["quorum-status", "--wait", "x"])).code, 64);
 });

@@ -241,11 +241,10 @@ fs.s3a.bucket.bucket.endpoint: own.example:9000
 fs.s3a.bucket.bucket.access.key: me
 fs.s3a.bucket.bucket.secret.key: s
 fs.s3a.bucket.other.endpoint: other.example`);
-  assert.deepEqual([s3.endpoint, s3.accessKey, s3.sessionToken], [
-    "http://own.example:9000",
-    "me",
-    undefined,
-  ]);
+  assert.deepEqual(
+    [s3.endpoint, s3.accessKey, s3.sessionToken],
+    ["http://own.example:9000", "me", undefined],
+  );
 });
 
 Deno.test("encryption has Hadoop's names, and an unsupported one is a warning", async () => {

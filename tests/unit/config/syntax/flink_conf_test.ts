@@ -53,11 +53,10 @@ const ACCEPTED_BY_YAML: [string, string, Row[]][] = [
     ["c", "x\ny: z\n", 6],
     ["d", "x", 9],
   ]],
-  ["URLs and addresses", "a: hdfs:///x\nb: h:1,g:2\n", [["a", "hdfs:///x", 1], [
-    "b",
-    "h:1,g:2",
-    2,
-  ]]],
+  ["URLs and addresses", "a: hdfs:///x\nb: h:1,g:2\n", [
+    ["a", "hdfs:///x", 1],
+    ["b", "h:1,g:2", 2],
+  ]],
   ["IPv6 addresses", "a: [::1]:2181,[::2]:2181/x # c\nb:\n  c: [fe80::1]\n", [
     ["a", "[::1]:2181,[::2]:2181/x", 1],
     ["b.c", "[fe80::1]", 3],
@@ -175,13 +174,21 @@ const READ_BY_FLINKS_RULES: [string, string, Row[], string[]?][] = [
       'f:4: is not "key: value", so it is ignored; write "key: value", or # before a comment',
     ],
   ],
-  ["no secret in a warning", "s3.secret-key=hunter2\n", [], [
-    'f:1: s3.secret-key: is not "key: value", so it is ignored; ' +
-    "write s3.secret-key, a colon, a space and the value",
-  ]],
-  ["a known key without a separator below a value", "a: x\n  rest.port=1\n", [["a", "x", 1]], [
-    'f:2: rest.port: is not "key: value", so it is ignored; write rest.port: 1',
-  ]],
+  [
+    "no secret in a warning",
+    "s3.secret-key=hunter2\n",
+    [],
+    [
+      'f:1: s3.secret-key: is not "key: value", so it is ignored; ' +
+      "write s3.secret-key, a colon, a space and the value",
+    ],
+  ],
+  [
+    "a known key without a separator below a value",
+    "a: x\n  rest.port=1\n",
+    [["a", "x", 1]],
+    ['f:2: rest.port: is not "key: value", so it is ignored; write rest.port: 1'],
+  ],
 ];
 
 for (const [name, text, rows, warnings = []] of READ_BY_FLINKS_RULES) {

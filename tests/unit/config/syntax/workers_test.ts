@@ -61,10 +61,10 @@ for (const [line, message] of BAD_LINES) {
 }
 
 Deno.test("parseWorkers() returns a worker for each line of a host", () => {
-  assert.deepEqual(parseWorkers("h\r\n\r\nh\r\n", FILE), [{ host: "h", line: 1 }, {
-    host: "h",
-    line: 3,
-  }]);
+  assert.deepEqual(parseWorkers("h\r\n\r\nh\r\n", FILE), [
+    { host: "h", line: 1 },
+    { host: "h", line: 3 },
+  ]);
 });
 
 Deno.test("parseWorkers() reads the ssh user and port of a host", () => {

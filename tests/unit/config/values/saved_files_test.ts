@@ -7,11 +7,10 @@ import {
 import { load } from "../../../support/conf_dir.ts";
 
 Deno.test("parseSavedPaths() identifies a path without the installation directory", () => {
-  assert.deepEqual([...parseSavedPaths("./data/, /a//b, /a/bc", { homeDir: "/opt" })], [
-    ["data", "/opt/data"],
-    ["/a/b", "/a/b"],
-    ["/a/bc", "/a/bc"],
-  ]);
+  assert.deepEqual(
+    [...parseSavedPaths("./data/, /a//b, /a/bc", { homeDir: "/opt" })],
+    [["data", "/opt/data"], ["/a/b", "/a/b"], ["/a/bc", "/a/bc"]],
+  );
 });
 
 Deno.test("masterd.jobmanager.files rejects patterns, overlaps and the files of masterd", async () => {

@@ -189,8 +189,8 @@ Deno.test("parseZooCfg() accepts the shipped example with all its comments enabl
   const shown = text.replaceAll(/^# (?=dataDir=)|^# .*(?=server\.\d)/gm, "");
   const { dataDir, servers } = parseZooCfg(shown, FILE);
   assert.equal(dataDir, "/var/lib/zookeeper");
-  assert.deepEqual(servers.map(({ id, client }) => [id, client?.port]), [[2, 2182], [
-    0,
-    undefined,
-  ]]);
+  assert.deepEqual(servers.map(({ id, client }) => [id, client?.port]), [
+    [2, 2182],
+    [0, undefined],
+  ]);
 });

@@ -61,9 +61,10 @@ Deno.test("parseMasterStatus() makes every text printable and skips invalid valu
     ...DOCUMENT.node,
     ...{ host: text, version: text, startedAt: "unknown", rpcPort: null },
   });
-  assert.deepEqual([status?.clusterId, status?.role, status?.connection], [
-    ...[text, "leader", { kind: "unknown" }],
-  ]);
+  assert.deepEqual(
+    [status?.clusterId, status?.role, status?.connection],
+    [...[text, "leader", { kind: "unknown" }]],
+  );
   assert.deepEqual(status?.leader, {
     ...{ address: text, leaderSessionId: text, epoch: null, own: false, leaseLeftMs: null },
   });

@@ -121,11 +121,10 @@ Deno.test("findClusters() finds all clusters, however many there are", async () 
   for (let index = 0; index < 100; index++) tree.add(`/flink/dead-${index}/masterd/masters`);
   tree.add("/flink/living/masterd").put("/flink/living/masterd/masters/a", { owner: 1n });
   const { found, isComplete } = await find(tree, { maxReads: 50 });
-  assert.deepEqual([found.length, found.at(-1), isComplete], [
-    101,
-    "/flink/living no-leader",
-    true,
-  ]);
+  assert.deepEqual(
+    [found.length, found.at(-1), isComplete],
+    [101, "/flink/living no-leader", true],
+  );
 });
 
 Deno.test("findClusters() finishes in a tree much larger than its limit", async () => {

@@ -997,10 +997,10 @@ export const SITUATIONS: readonly [
   }, /no leader.*on b:8081, it is behind$/],
   [
     "drbd-degraded",
-    withReplicas({ connection: "SyncSource", peerDisk: "Inconsistent", syncedPercent: 37.5 }, {
-      ...STALE,
-      disk: "Inconsistent",
-    }),
+    withReplicas(
+      { connection: "SyncSource", peerDisk: "Inconsistent", syncedPercent: 37.5 },
+      { ...STALE, disk: "Inconsistent" },
+    ),
     /^No failover is possible: r0 is resynchronizing, 37 % done/,
   ],
   ["drbd-degraded", withReplicas({}, { survivesPeer: false }), /have not confirmed/],

@@ -117,10 +117,10 @@ for (const sum of [NEW, BROKEN]) {
 
 Deno.test("upgradeJob() starts one job although replies of ZooKeeper are lost", async () => {
   const cluster = await application();
-  cluster.zk.faults.push({ operation: "multi", kind: "lost-after" }, {
-    operation: "setData",
-    kind: "lost-after",
-  });
+  cluster.zk.faults.push(
+    { operation: "multi", kind: "lost-after" },
+    { operation: "setData", kind: "lost-after" },
+  );
   await upgradeJob(withJar(NEW), cluster);
   assert.equal(cluster.runs().length, 1);
 });

@@ -94,11 +94,10 @@ function ticks(ms: number, lines = ""): Edit {
 Deno.test("planSteps() restarts only the daemons that lack a change", async () => {
   assert.deepEqual(await plan({}), []);
   const [step, ...others] = await plan({ [COMMAND]: "new" }, { current: [A, B] });
-  assert.deepEqual([step!.text, step!.effect, others], [
-    `Restart master c:1, for ${COMMAND}`,
-    undefined,
-    [],
-  ]);
+  assert.deepEqual(
+    [step!.text, step!.effect, others],
+    [`Restart master c:1, for ${COMMAND}`, undefined, []],
+  );
   assert.equal(await outline({ "zoo.cfg": "snapCount=9" }), "Restart server");
 });
 

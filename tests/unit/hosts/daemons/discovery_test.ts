@@ -56,24 +56,27 @@ for (const [what, change, kind] of CASES) {
 
 Deno.test("identify() accepts a listed daemon in the foreground or of another user", () => {
   for (const environment of [{ MASTERD_HOME: "/opt/m" }, undefined]) {
-    const found = identify({ ...WORKER, session: 1, environment }, {
-      line: LINE,
-      settings: SETTINGS,
-    });
+    const found = identify(
+      { ...WORKER, session: 1, environment },
+      { line: LINE, settings: SETTINGS },
+    );
     assert.deepEqual(found, { kind: "own", instance: LINE });
   }
 });
 
 Deno.test("identify() finds the configuration of Apache ZooKeeper in its options or variables", () => {
   const kindOf = (options: string[], variables: Record<string, string>) =>
-    identify({
-      ...WORKER,
-      argv: ["java", ...options, APACHE_MAIN_CLASS, "/data/masterd-zoo.cfg"],
-      ...withVariables({
-        MASTERD_READY_FILE: "/masterd-a-0123abcd-zookeeper-1.ready",
-        ...variables,
-      }),
-    }, { line: undefined, settings: { ...SETTINGS, kind: "zookeeper" } }).kind;
+    identify(
+      {
+        ...WORKER,
+        argv: ["java", ...options, APACHE_MAIN_CLASS, "/data/masterd-zoo.cfg"],
+        ...withVariables({
+          MASTERD_READY_FILE: "/masterd-a-0123abcd-zookeeper-1.ready",
+          ...variables,
+        }),
+      },
+      { line: undefined, settings: { ...SETTINGS, kind: "zookeeper" } },
+    ).kind;
   assert.equal(kindOf([], {}), "own");
   assert.equal(kindOf([], { FLINK_CONF_DIR: "/c" }), "unrelated");
   assert.equal(kindOf(["-Dmasterd.configDir=/opt/m/conf"], { FLINK_CONF_DIR: "." }), "own");

@@ -46,18 +46,17 @@ Deno.test("planVersion() changes nothing for a conf file that only the host has"
 Deno.test("planVersion() drops scripts and deployed conf files that the manifest lacks", () => {
   const others = ["conf/own", "conf/old", "bin/old"].map((path) => ({ ...MASTERS, path }));
   const { drop, keep, send } = planFor([BINARY, MASTERS, ...others], ["conf/old"])!;
-  assert.deepEqual({ drop, keep, send }, {
-    drop: ["bin/old", "conf/old"],
-    keep: ["conf/own"],
-    send: [],
-  });
+  assert.deepEqual(
+    { drop, keep, send },
+    { drop: ["bin/old", "conf/old"], keep: ["conf/own"], send: [] },
+  );
 });
 
 Deno.test("planVersion() takes a file from the previous version instead of sending it", () => {
-  const { send, reuse } = planFor([{ ...BINARY, sha256: "other" }, {
-    ...BINARY,
-    path: "previous/masterd",
-  }])!;
+  const { send, reuse } = planFor([
+    { ...BINARY, sha256: "other" },
+    { ...BINARY, path: "previous/masterd" },
+  ])!;
   assert.deepEqual(send, [MASTERS]);
   assert.deepEqual(reuse, [{ path: "masterd", from: "previous/masterd", isHardLink: true }]);
 });

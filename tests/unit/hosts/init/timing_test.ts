@@ -181,11 +181,10 @@ Deno.test("an existing cluster keeps its timing, and gets a warning with lines t
     };
     const files = await planned("", usual);
     const old = await check(files);
-    assert.deepEqual([old.sessionTimeoutMs, old.tickTimeMs, old.messages.length], [
-      10_000,
-      2000,
-      1,
-    ]);
+    assert.deepEqual(
+      [old.sessionTimeoutMs, old.tickTimeMs, old.messages.length],
+      [10_000, 2000, 1],
+    );
     const [, lines, ...keys] = /write (.*) into zoo.cfg, and (.*) and (.*) into flink-conf/
       .exec(old.messages[0]!)!;
     const rest = files["zoo.cfg"]!.replace(/^(tickTime|initLimit|syncLimit)=.*\n/gm, "");
@@ -215,10 +214,11 @@ Deno.test("by default, a hook that systemd's watchdog interrupts is repeated wit
 Deno.test("a chosen session that is too short for a repeated hook gets a warning with one that fits", async () => {
   const files = await plan({
     failoverMs: 10_000,
-    settings: [AFTER_STOP, [KEYS.jobmanagerAfterStopTimeout.name, "5 s"], [
-      KEYS.quorum.name,
-      "z.invalid:2181",
-    ]],
+    settings: [
+      AFTER_STOP,
+      [KEYS.jobmanagerAfterStopTimeout.name, "5 s"],
+      [KEYS.quorum.name, "z.invalid:2181"],
+    ],
   });
   assert.match(
     (await check(files)).messages.join(),
@@ -229,25 +229,28 @@ Deno.test("a chosen session that is too short for a repeated hook gets a warning
 
 const FENCE = [KEYS.fenceAgent.name, "fence_x"] as const;
 const NO_RESERVE = [KEYS.watchdogReserve.name, "none"] as const;
-const DRBD = [...UNITS, [KEYS.jobmanagerDrbd.name, "r0"], [
-  KEYS.jobmanagerAfterStopTimeout.name,
-  "10s",
-]] as const;
+const DRBD = [
+  ...UNITS,
+  [KEYS.jobmanagerDrbd.name, "r0"],
+  [KEYS.jobmanagerAfterStopTimeout.name, "10s"],
+] as const;
 const ONLY_HOOKS = [[COMMAND[0], ""], AFTER_STOP] as const;
 
 Deno.test("with a fence agent, a watchdog costs no time, except with only hooks", async () => {
-  const cases = [[[], 3300], [UNITS, 6000], [[...DRBD, VIRTUAL_IP], 6000], [
-    ONLY_HOOKS,
-    20_000,
-  ]] as const;
+  const cases = [
+    [[], 3300],
+    [UNITS, 6000],
+    [[...DRBD, VIRTUAL_IP], 6000],
+    [ONLY_HOOKS, 20_000],
+  ] as const;
   for (const [settings, expectedMs] of cases) {
     const { sessionTimeoutMs, needs, messages } = await check(
       await plan({ settings: [...settings, WATCHDOG, FENCE] }),
     );
-    assert.deepEqual([sessionTimeoutMs, needs.watchdogTimeoutMs !== undefined], [
-      expectedMs,
-      settings === ONLY_HOOKS,
-    ]);
+    assert.deepEqual(
+      [sessionTimeoutMs, needs.watchdogTimeoutMs !== undefined],
+      [expectedMs, settings === ONLY_HOOKS],
+    );
     assert.deepEqual(messages.filter((text) => /lease|ZooKeeper's leader/.test(text)), []);
   }
 });

@@ -29,11 +29,10 @@ Deno.test("a removal deletes only the lines of its host, keeps its login, and sp
 
   for (const isListed of [true, false]) {
     const removal = await plan("2001:DB8::1");
-    assert.deepEqual([removal.isListed, removal.host.user, removal.others.length], [
-      isListed,
-      "ann",
-      1,
-    ]);
+    assert.deepEqual(
+      [removal.isListed, removal.host.user, removal.others.length],
+      [isListed, "ann", 1],
+    );
     assert.match(witnessNote(removal).join(), /first add hosts.*add-host NEW --replace/);
     await unlistHost(removal, { confDir });
     assert.equal(read("masters"), "# ours\n192.0.2.20:8081 # last\n");

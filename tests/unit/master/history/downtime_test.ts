@@ -36,11 +36,11 @@ Deno.test("Downtime lists a stop when it lasts or ends, and tells a cancelled mo
   spend(20, STOPPED);
   spend(500, READY);
   spend(LASTING_STOP_MS, STOPPED);
-  assert.deepEqual(listed(), [["command stopped", 1, null], ["command stopped", 1, 20], [
-    "move cancelled",
-    1,
-    10,
-  ]]);
+  assert.deepEqual(listed(), [
+    ["command stopped", 1, null],
+    ["command stopped", 1, 20],
+    ["move cancelled", 1, 10],
+  ]);
   assert.equal(downtime.servedMs, 1000);
 });
 

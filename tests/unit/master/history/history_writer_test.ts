@@ -110,18 +110,21 @@ Deno.test("HistoryWriter records the leader once it is published, and the end of
   assert.equal(zk.transactions.length, 0);
   started.see();
   const [newest, before] = await begun(zk);
-  assert.deepEqual({ ...newest, publishedAt: "" }, {
-    epoch: "8",
-    host: "b",
-    port: 8082,
-    publishedAt: "",
-    endedAt: null,
-    ending: null,
-    gapMs: null,
-    cause: "crashed",
-    outages: [],
-    process: { pid: 20, startedAt: NODE.startedAt, sessionId: "0x1f" },
-  });
+  assert.deepEqual(
+    { ...newest, publishedAt: "" },
+    {
+      epoch: "8",
+      host: "b",
+      port: 8082,
+      publishedAt: "",
+      endedAt: null,
+      ending: null,
+      gapMs: null,
+      cause: "crashed",
+      outages: [],
+      process: { pid: 20, startedAt: NODE.startedAt, sessionId: "0x1f" },
+    },
+  );
   assert.deepEqual(before, led("7"));
 });
 
@@ -374,11 +377,11 @@ Deno.test("HistoryWriter counts a slow cleanup after a crash toward the gap", as
 
 Deno.test("HistoryWriter doubts the hook of a former leader only if nobody has released its session", async () => {
   for (
-    const [hasHook, silentSince, expected] of [[true, 0, "unconfirmed"], [
-      true,
-      undefined,
-      undefined,
-    ], [false, 0, undefined]] as const
+    const [hasHook, silentSince, expected] of [
+      [true, 0, "unconfirmed"],
+      [true, undefined, undefined],
+      [false, 0, undefined],
+    ] as const
   ) {
     const afterStop = () => ({ hasHook, isFailing: false });
     const [, former] = await afterCrash({ afterStop, heartbeat: { silentSince } });
@@ -388,11 +391,11 @@ Deno.test("HistoryWriter doubts the hook of a former leader only if nobody has r
 
 Deno.test("HistoryWriter confirms its own hook only if that has succeeded within the lease", async () => {
   for (
-    const [isFailing, isLate, expected] of [[true, false, "failed"], [false, false, "succeeded"], [
-      false,
-      true,
-      undefined,
-    ]] as const
+    const [isFailing, isLate, expected] of [
+      [true, false, "failed"],
+      [false, false, "succeeded"],
+      [false, true, undefined],
+    ] as const
   ) {
     await using started = await start({
       values: { afterStop: () => ({ hasHook: true, isFailing }) },
@@ -415,10 +418,11 @@ Deno.test("HistoryWriter confirms its own hook only if that has succeeded within
 Deno.test("HistoryWriter takes the last service from the note of the former leader, and then writes its own", async () => {
   const at = "2026-02-01T00:00:00.000Z";
   for (
-    const [stored, expected] of [[`{"epoch":"7","at":"${at}"}`, at], [
-      `{"epoch":"6","at":"${at}"}`,
-      undefined,
-    ], ["{", undefined]]
+    const [stored, expected] of [
+      [`{"epoch":"7","at":"${at}"}`, at],
+      [`{"epoch":"6","at":"${at}"}`, undefined],
+      ["{", undefined],
+    ]
   ) {
     await using started = await start({ noteIntervalMs: 5, values: { command: undefined } });
     const { zk } = started;

@@ -329,10 +329,11 @@ function withoutQuorum(own: Reported, other: MasterAnswer = silent()): Partial<O
       master("a:8081", reports({ ...own, connection: "suspended" })),
       master("b:8081", other),
     ],
-    servers: [{ name: "a:2181", state: { kind: "not-serving" } }, { name: "b:2181", state }, {
-      name: "c:2181",
-      state,
-    }],
+    servers: [
+      { name: "a:2181", state: { kind: "not-serving" } },
+      { name: "b:2181", state },
+      { name: "c:2181", state },
+    ],
   });
   return {
     ...own.role === "leader" ? ledBy("a") : NONE,

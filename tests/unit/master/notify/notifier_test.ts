@@ -125,19 +125,22 @@ async function duringServerRestart(state: "up" | "down"): Promise<string> {
     encodeRecord({ ...newRecord(), announced: { ...NOTHING_ANNOUNCED, verdict } }),
   );
   const { logger, lines } = recordedLog();
-  const notifier = new Notifier({ configuration: () => CONFIGURATION, logger }, {
-    source: { clusterId: "/c", reportedBy: "a:8081" },
-    sessions: { connected: () => Promise.resolve(zk.asZooKeeper) },
-    recordPath: () => "/notify",
-    leader: () => undefined,
-    observe: () => ({
-      leadership: { kind: "unknown" },
-      service: { ...unknownService(""), state },
-      findings: [{ name: "servers-missing", severity: "warning", sentence: "", advice: null }],
-      problems: ["servers-missing"],
-    }),
-    follow: (_, signal) => aborted(signal),
-  });
+  const notifier = new Notifier(
+    { configuration: () => CONFIGURATION, logger },
+    {
+      source: { clusterId: "/c", reportedBy: "a:8081" },
+      sessions: { connected: () => Promise.resolve(zk.asZooKeeper) },
+      recordPath: () => "/notify",
+      leader: () => undefined,
+      observe: () => ({
+        leadership: { kind: "unknown" },
+        service: { ...unknownService(""), state },
+        findings: [{ name: "servers-missing", severity: "warning", sentence: "", advice: null }],
+        problems: ["servers-missing"],
+      }),
+      follow: (_, signal) => aborted(signal),
+    },
+  );
   const first = () => lines.find((line) => line.includes("notification sent"));
   await runTogether([
     (signal) => notifier.run(signal),

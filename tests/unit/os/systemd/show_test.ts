@@ -85,10 +85,10 @@ Deno.test("readProperties() needs no second attempt for a unit that changes its 
 });
 
 Deno.test("readProperties() asks again if a unit was reloaded between its two calls", async () => {
-  const [before, after]: Unit[] = [[["ExecStop", `\n${STOP}`], ["Id", "a"]], [["ExecStop", STOP], [
-    "Id",
-    "a",
-  ]]];
+  const [before, after]: Unit[] = [
+    [["ExecStop", `\n${STOP}`], ["Id", "a"]],
+    [["ExecStop", STOP], ["Id", "a"]],
+  ];
   const answers = [before!, after!, after!, after!];
   const found = await readProperties(["a"], {
     names: NAMES,

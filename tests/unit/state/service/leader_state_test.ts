@@ -70,10 +70,10 @@ Deno.test("LeaderState is degraded after a storage error until a write succeeds"
   await state.recover(signal);
   store.put = () => Promise.reject(diskFull());
   await assert.rejects(state.put("a", pieces("x"), {}), { kind: "storage" });
-  assert.deepEqual([state.status.kind, state.status.lastError], [
-    "degraded",
-    "Cannot write a: no space left",
-  ]);
+  assert.deepEqual(
+    [state.status.kind, state.status.lastError],
+    ["degraded", "Cannot write a: no space left"],
+  );
   store.put = () => Promise.reject(new StateError("version-mismatch", "a has version 7"));
   await assert.rejects(state.put("a", pieces("x"), {}), { kind: "version-mismatch" });
   assert.equal(state.status.kind, "degraded");

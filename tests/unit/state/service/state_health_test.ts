@@ -28,11 +28,10 @@ Deno.test("nextHealth() is healthy after a complete check, and counts written en
 
 Deno.test("nextHealth() is degraded after a failure until a write succeeds", () => {
   const degraded = after(recovered(2), FAILED);
-  assert.deepEqual([degraded.kind, degraded.entries, degraded.lastError], [
-    "degraded",
-    2,
-    "no space",
-  ]);
+  assert.deepEqual(
+    [degraded.kind, degraded.entries, degraded.lastError],
+    ["degraded", 2, "no space"],
+  );
   assert.equal(after(recovered(2), FAILED, { kind: "deleted", name: "a" }).kind, "degraded");
   const again = after(recovered(2), FAILED, { kind: "written", name: "a", isNew: false });
   assert.deepEqual([again.kind, again.lastError], ["healthy", undefined]);

@@ -23,9 +23,10 @@ Deno.test("the record of 0.6.0 has generations and mounts", () => {
   const text =
     '{"format":1,"resource":"r0","serial":7,"since":"2027-01-01T09:00:00.000Z","only":"a","generation":"9F85E5F1C9D04A4E","stale":["1562187C4007ACA8"],"mounts":["srv.mount"],"epoch":"12"}';
   const { generation, stale, mounts } = decodeRecord(bytes(text), "r0")!;
-  assert.deepEqual([generation, stale, mounts], ["9F85E5F1C9D04A4E", ["1562187C4007ACA8"], [
-    "srv.mount",
-  ]]);
+  assert.deepEqual(
+    [generation, stale, mounts],
+    ["9F85E5F1C9D04A4E", ["1562187C4007ACA8"], ["srv.mount"]],
+  );
 });
 
 Deno.test("the host's copy of 0.8.0 can have a final serial, which no record in ZooKeeper has", async () => {

@@ -4,10 +4,10 @@ import { decodeRecord, encodeRecord } from "../../../../src/supervisor/release/s
 const RECORD = {
   quorum: "zk1:2181,[::1]:2182/flink",
   sessions: [{ id: -0x7ffe_0000_0000_0001n, password: new Uint8Array(16).fill(0xfe) }],
-  workloads: [{ id: "ab-1_2", cgroup: "/sys/fs/cgroup/masterd-ab-1_2" }, {
-    id: "x",
-    cgroup: undefined,
-  }],
+  workloads: [
+    { id: "ab-1_2", cgroup: "/sys/fs/cgroup/masterd-ab-1_2" },
+    { id: "x", cgroup: undefined },
+  ],
 };
 
 function changed(change: (fields: Record<string, unknown>) => void): Uint8Array {

@@ -30,11 +30,8 @@ Deno.test("findBootMounts() follows each dependency to the boot, but none throug
   const mounts = Object.keys(UNITS).filter((name) => name.endsWith(".mount"));
   const listed = ["listed.mount", "app.service"];
   const found = await findBootMounts(mounts, { listed, run, signal: new AbortController().signal });
-  assert.deepEqual([...found], [
-    "auto.mount",
-    "custom.mount",
-    "hotplug.mount",
-    "indirect.mount",
-    "indirect-below.mount",
-  ]);
+  assert.deepEqual(
+    [...found],
+    ["auto.mount", "custom.mount", "hotplug.mount", "indirect.mount", "indirect-below.mount"],
+  );
 });

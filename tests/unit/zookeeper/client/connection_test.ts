@@ -61,10 +61,11 @@ Deno.test("call() sends requests in order, numbered from 1", async () => {
   const { connection, fake } = opened;
   const replies = ["/a", "/b", "/c"].map((path) => connection.call(getData(path)));
   const requests = await fake.requests(3);
-  assert.deepEqual(requests.map(({ xid, body }) => [xid, body.path]), [[1, "/a"], [2, "/b"], [
-    3,
-    "/c",
-  ]]);
+  assert.deepEqual(requests.map(({ xid, body }) => [xid, body.path]), [
+    [1, "/a"],
+    [2, "/b"],
+    [3, "/c"],
+  ]);
   await fake.send(...requests.map((request) => replyFrame(request)));
   assert.equal((await Promise.all(replies)).length, 3);
 });

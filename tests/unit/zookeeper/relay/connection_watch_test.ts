@@ -93,9 +93,12 @@ for (
       [granted(5n), text("....server.1=zk1:2888:3888:participant\nversion=0")],
       ["opened 5"],
     ],
-    ["other data with addresses", [connect(0n)], [granted(5n), text("server.1=a;b:1")], [
-      "opened 5",
-    ]],
+    [
+      "other data with addresses",
+      [connect(0n)],
+      [granted(5n), text("server.1=a;b:1")],
+      ["opened 5"],
+    ],
   ] as const
 ) {
   Deno.test(`ConnectionWatch recognizes ${what}`, () => {

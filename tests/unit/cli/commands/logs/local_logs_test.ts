@@ -15,10 +15,10 @@ async function shownOf(...names: string[]): Promise<string[]> {
   for (const name of names) await Deno.writeTextFile(`${logDir}/${name}`, `${name}\n`);
   const shown: string[] = [];
   const selection = { lines: 1, isFollowing: false, isFlink: true };
-  await readLocalLogs({ host: "localhost", logDir, tag: TAG, units: [], selection }, {
-    show: ({ text }) => shown.push(text),
-    signal: new AbortController().signal,
-  });
+  await readLocalLogs(
+    { host: "localhost", logDir, tag: TAG, units: [], selection },
+    { show: ({ text }) => shown.push(text), signal: new AbortController().signal },
+  );
   return shown;
 }
 

@@ -8,11 +8,10 @@ function listing(list: EntryList, isJson = false): Promise<FakeRun> {
   return FakeRun.create({ reader: { list: () => Promise.resolve(list) }, isJson });
 }
 
-const ENTRIES = [{ name: "a", ...versionOf(3) }, {
-  name: "longer",
-  ...versionOf(12),
-  length: 2048,
-}];
+const ENTRIES = [
+  { name: "a", ...versionOf(3) },
+  { name: "longer", ...versionOf(12), length: 2048 },
+];
 const BROKEN = [{ name: "b\u001b[2J", problem: "its pointer cannot be read\nat all" }];
 
 Deno.test("ls prints a line per entry below a header", async () => {

@@ -42,10 +42,10 @@ Deno.test("status shows a master without high availability and its workers", asy
 Deno.test("status reports each missing daemon on a line, exit code 1", async () => {
   await using server = serve(() => document("leader", []));
   const { code, errors } = await run(server.port);
-  assert.deepEqual([code, errors], [
-    1,
-    ["masterd: warning: worker host localhost: its worker is not registered"],
-  ]);
+  assert.deepEqual(
+    [code, errors],
+    [1, ["masterd: warning: worker host localhost: its worker is not registered"]],
+  );
 });
 
 Deno.test("status exits with 69 if no daemon answers", async () => {

@@ -110,8 +110,8 @@ Deno.test("HadoopConfiguration.read() includes local files in their place", asyn
       <xi:include xmlns:xi="http://www.w3.org/2001/XInclude" href="more.xml"/>
       ${properties({ b: "3" })}
       <xi:include href="not-there.xml"><xi:fallback>${
-      properties({ d: "4" })
-    }</xi:fallback></xi:include>`,
+        properties({ d: "4" })
+      }</xi:fallback></xi:include>`,
     "more.xml": { a: "2", b: "2", c: "2" },
   });
   assert.deepEqual(["a", "b", "c", "d"].map((name) => configuration.get(name)), [

@@ -27,10 +27,10 @@ async function find(
 ): Promise<string[]> {
   await using directory = files ? await ConfDirectory.with(files) : undefined;
   const [scheme] = url.split(":") as ["hdfs" | "webhdfs" | "swebhdfs"];
-  const found = await findNameNodes({ scheme, url, path: "/flink" }, {
-    nameNodes,
-    ...(directory ? { confDir: directory.path } : {}),
-  });
+  const found = await findNameNodes(
+    { scheme, url, path: "/flink" },
+    { nameNodes, ...(directory ? { confDir: directory.path } : {}) },
+  );
   return found.map(String);
 }
 
@@ -150,10 +150,10 @@ Deno.test("findNameNodes() reports the property with an invalid address", async 
 });
 
 Deno.test("findNameNodes() reads no configuration if the URL is complete", async () => {
-  const found = await findNameNodes({ scheme: "webhdfs", url: "webhdfs://h:1/x", path: "/x" }, {
-    nameNodes: [],
-    confDir: "/not/there",
-  });
+  const found = await findNameNodes(
+    { scheme: "webhdfs", url: "webhdfs://h:1/x", path: "/x" },
+    { nameNodes: [], confDir: "/not/there" },
+  );
   assert.deepEqual(found.map(String), ["http://h:1/"]);
 });
 

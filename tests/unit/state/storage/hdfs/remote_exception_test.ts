@@ -60,11 +60,12 @@ Deno.test("classifyError() treats 502, 503 and 504 of a proxy as an unavailable 
 
 Deno.test("classifyError() tells full data nodes from dead ones", () => {
   for (
-    const [running, excluded, kind] of [[2, 0, "full"], [2, "no", "full"], [2, 2, "unavailable"], [
-      0,
-      0,
-      "unavailable",
-    ]]
+    const [running, excluded, kind] of [
+      [2, 0, "full"],
+      [2, "no", "full"],
+      [2, 2, "unavailable"],
+      [0, 0, "unavailable"],
+    ]
   ) {
     const message = "File /x could only be written to 0 of the 1 minReplication nodes. There are " +
       `${running} datanode(s) running and ${excluded} node(s) are excluded in this operation.`;

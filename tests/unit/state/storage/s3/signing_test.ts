@@ -94,11 +94,11 @@ Deno.test("sign() signs paths and queries as they are sent", async () => {
 Deno.test("sign() sends and signs the session token", async () => {
   const sessionToken = "token/+=";
   const { request } = KNOWN_ANSWERS["GET Object"]!;
-  const signed = await sign(request, { ...credentials, sessionToken }, {
-    region,
-    at,
-    keys: new Map(),
-  });
+  const signed = await sign(
+    request,
+    { ...credentials, sessionToken },
+    { region, at, keys: new Map() },
+  );
   assert.equal(signed["x-amz-security-token"], sessionToken);
   assert.match(signed.authorization!, /x-amz-security-token/);
   assert.equal(verify(request, signed, sessionToken), undefined);

@@ -107,10 +107,10 @@ Deno.test("multiRead answers each part separately", () => {
   const stat = tree.stat("/a");
   const [data, missing, refused, children] = body as { kind: string; children?: string[] }[];
   assert.deepEqual([error, data], [0, { kind: "data", data: bytes("abc"), stat }]);
-  assert.deepEqual([missing, refused], [
-    { kind: "error", error: ErrorCode.NoNode },
-    { kind: "error", error: ErrorCode.NoAuth },
-  ]);
+  assert.deepEqual(
+    [missing, refused],
+    [{ kind: "error", error: ErrorCode.NoNode }, { kind: "error", error: ErrorCode.NoAuth }],
+  );
   assert.deepEqual(children!.children, ["zookeeper", "a", "closed"]);
   assert.equal(tree.database.watchCounts().watches, 0);
   assert.deepEqual(tree.read("multiRead", []), { error: 0, body: [] });

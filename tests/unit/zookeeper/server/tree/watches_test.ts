@@ -141,10 +141,10 @@ Deno.test("all watchers of a path are notified", () => {
   tree.read("getChildren", { path: "/a", watch: true }, tree.other);
   tree.setData("/a", "1");
   tree.create("/a/b");
-  assert.deepEqual([tree.received(), tree.received(tree.other)], [
-    [`${dataChanged} /a`],
-    [`${childrenChanged} /a`],
-  ]);
+  assert.deepEqual(
+    [tree.received(), tree.received(tree.other)],
+    [[`${dataChanged} /a`], [`${childrenChanged} /a`]],
+  );
 });
 
 Deno.test("an event contains the zxid of its transaction", () => {
