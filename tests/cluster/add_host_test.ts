@@ -1,5 +1,6 @@
+/** Takes more than two minutes, because each step of `add-host` starts servers of Apache ZooKeeper and asks all hosts. */
 import assert from "node:assert/strict";
-import { firstOrAll, shortOrFull } from "../support/full_run.ts";
+import { firstOrAll, fullStep, shortOrFull } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -32,11 +33,14 @@ async function start(network: Network, { masters, servers, server = "apache" }: 
   await cluster.install([operator]);
   await run("echo quorumListenOnAllIPs=true >>conf/zoo.cfg && ./masterd apply");
   /** Runs the command, or kills it after each step. Returns how often the service has started meanwhile. */
-  const add = async (args: string, { isKilled }: { isKilled: boolean }): Promise<number> => {
+  const add = async (
+    args: string,
+    { isKilled, only }: { isKilled: boolean; only?: string },
+  ): Promise<number> => {
     const { epoch } = await cluster.leads();
     const command = `add-host ${args}`;
     await (isKilled
-      ? killAfterEachStep(cluster, command, { on: operator })
+      ? killAfterEachStep(cluster, command, { on: operator, only })
       : run(`./masterd ${command}`));
     await run("./masterd status --wait 60");
     await cluster.leads();
@@ -62,12 +66,12 @@ function daemonsOn(host: Host): string[] {
 Deno.test({
   name: `add-host makes a single server an ensemble, and replaces a dead host${whyNot}`,
   ignore: !rights,
-  async fn({ step }) {
+  async fn(test) {
     await using network = await Network.start({ hosts: 4 });
     const { cluster, operator, run, add, put } = await start(network, { masters: 2, servers: 1 });
     const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
 
-    await step("a refusal leaves conf as it was", async () => {
+    await fullStep(test, "a refusal leaves conf as it was", async () => {
       const before = await run("cat conf/*");
       const refusal = (args: string) => run(`./masterd add-host host3 ${args}`, { code: 1 });
       assert.match(await refusal("--replace hots1"), /hots1 is not a host/);
@@ -80,13 +84,16 @@ Deno.test({
       assert.equal(await run("cat conf/*"), before);
     });
 
-    const hasGrown = await step(
+    const hasGrown = await test.step(
       "the third host gets a master, and two hosts a server",
       async () => {
         await put("order", 4711);
         await using writer = new StateWriter(cluster, network.hosts);
         await writer.assertNothingLost(operator);
-        await add("host3", { isKilled: shortOrFull(false, true) });
+        await add("host3", {
+          isKilled: true,
+          only: shortOrFull("as a member of the ensemble", ""),
+        });
         await writer.assertNothingLost(third);
         assert.match(await run("cat conf/masters"), /# rack of host2\nhost3:8081$/m);
       },
@@ -94,7 +101,7 @@ Deno.test({
     if (!hasGrown) return;
     await assertEqualTrees(cluster, operator);
 
-    await step("a fourth host takes the place of the dead first one", async () => {
+    await fullStep(test, "a fourth host takes the place of the dead first one", async () => {
       await first.kill();
       const edited = await run(
         "cp -r conf /tmp/conf.$$ && sed -i s/host1/host4/ conf/{masters,zoo.cfg,flink-conf.yaml}; " +
@@ -128,7 +135,7 @@ Deno.test({
       );
     });
 
-    await step("the new hosts survive the loss of the last original one", async () => {
+    await fullStep(test, "the new hosts survive the loss of the last original one", async () => {
       await operator.kill();
       const read = "./masterd leader | grep -q 'host[34]' && ./masterd state get order";
       await until(() => cluster.run(fourth, read), ({ lines }) => lines[0] === "4711");
@@ -143,7 +150,7 @@ for (const _ of firstOrAll(0, ["all"])) {
   Deno.test({
     name: `add-host replaces hosts, however often it is killed${whyNot}`,
     ignore: !rights,
-    async fn({ step }) {
+    async fn(test) {
       await using network = await Network.start({ hosts: 5 });
       await Promise.all(network.hosts.map(writeDebianHosts));
       const { cluster, operator, run, add } = await start(network, { masters: 3, servers: 3 });
@@ -151,7 +158,7 @@ for (const _ of firstOrAll(0, ["all"])) {
       {
         await using writer = new StateWriter(cluster, network.hosts);
 
-        await step("a dead host", async () => {
+        await test.step("a dead host", async () => {
           await run("./masterd switchover host1:8081");
           await run("./masterd maintenance on host3");
           await third.kill();
@@ -160,7 +167,7 @@ for (const _ of firstOrAll(0, ["all"])) {
           assert.match(await run("grep ^server conf/zoo.cfg"), /server\.4=host5:/);
         });
 
-        await step("a running leader", async () => {
+        await test.step("a running leader", async () => {
           await run("./masterd switchover host1:8081");
           assert.equal(await add("host4 --replace host1", { isKilled: true }), 1);
           await writer.assertNothingLost(fourth);
@@ -171,7 +178,7 @@ for (const _ of firstOrAll(0, ["all"])) {
       }
       await assertEqualTrees(cluster, operator);
 
-      await step("the dead host neither leads nor votes when it returns", async () => {
+      await test.step("the dead host neither leads nor votes when it returns", async () => {
         await third.boot();
         await operator.reaches(third);
         await run("bin/zookeeper.sh start 3 && bin/jobmanager.sh start host3 8081", { on: third });
@@ -195,18 +202,18 @@ for (const _ of firstOrAll(0, ["all"])) {
   Deno.test({
     name: `add-host adds a witness, and replaces a host under its name${whyNot}`,
     ignore: !rights,
-    async fn({ step }) {
+    async fn(test) {
       await using network = await Network.start({ hosts: 4 });
       const { cluster, operator, run, add, put } = await start(network, { masters: 2, servers: 1 });
       const [first, , third, fourth] = network.hosts as [Host, Host, Host, Host];
       await put("answer", 42);
 
-      await step("a witness gets only a server", async () => {
+      await test.step("a witness gets only a server", async () => {
         await add("host3 --witness", { isKilled: false });
         assert.match(daemonsOn(third).join("\n"), /^[^\n]*QuorumPeerMain[^\n]*$/);
       });
 
-      await step("a host that has lost its disk keeps its name", async () => {
+      await test.step("a host that has lost its disk keeps its name", async () => {
         await run("./masterd switchover host2:8081");
         await first.kill();
         await first.boot();
@@ -217,7 +224,7 @@ for (const _ of firstOrAll(0, ["all"])) {
         assert.match(await run("./masterd add-host host1 --replace host1"), /Nothing to do/);
       });
 
-      await step("a fourth server is added, and apply removes another one", async () => {
+      await test.step("a fourth server is added, and apply removes another one", async () => {
         await add("host4 --witness", { isKilled: false });
         await run(
           "sed -i /host3/d conf/zoo.cfg conf/witnesses && sed -i s/,host3:2181// conf/flink-conf.yaml",

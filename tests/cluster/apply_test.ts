@@ -1,5 +1,6 @@
+/** Takes more than two minutes, because each run of `apply` asks all hosts, and the steps share one cluster. */
 import assert from "node:assert/strict";
-import { firstOrAll, shortOrFull } from "../support/full_run.ts";
+import { firstOrAll, fullStep, shortOrFull } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -39,7 +40,7 @@ function operate(cluster: Cluster) {
 Deno.test({
   name: `apply does the least that a change needs, or refuses it${whyNot}`,
   ignore: !rights,
-  async fn({ step }) {
+  async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     const [first, second, third] = network.hosts as [Host, Host, Host];
     const cluster = await Cluster.prepare(network, {
@@ -53,12 +54,10 @@ Deno.test({
     await cluster.install([first]);
     const { run, set, daemonsOn, moves } = operate(cluster);
     const daemons = () => network.hosts.flatMap(daemonsOn);
-    const fullStep = (name: string, fn: () => Promise<void>) =>
-      step({ name, fn, ignore: shortOrFull(true, false) });
     assert.match(await run("./masterd apply"), /Clients notice: the service starts/);
     await using writer = new StateWriter(cluster, network.hosts);
 
-    await step("a timeout is reloaded", async () => {
+    await test.step("a timeout is reloaded", async () => {
       const before = daemons();
       await set("masterd.notify-timeout", "7 s");
       const plan = await run("./masterd apply --dry-run");
@@ -69,18 +68,19 @@ Deno.test({
       assert.deepEqual(daemons(), before);
     });
 
-    await step("a restart moves the service once, however often it is killed", async () => {
+    await test.step("a restart moves the service once, however often it is killed", async () => {
       await set("masterd.jobmanager.stop-signal", "SIGINT");
       const count = await moves(async () => {
-        const [plan, ...others] = await killAfterEachStep(cluster, "apply", { on: first });
+        const only = shortOrFull("Handing leadership", "");
+        const [plan, ...others] = await killAfterEachStep(cluster, "apply", { on: first, only });
         assert.match(plan!, /Clients notice: the service moves once/);
-        assert.ok(others.length >= 4);
+        assert.ok(others.length >= shortOrFull(1, 4));
       });
       assert.equal(count, 1);
       await writer.assertNothingLost(first);
     });
 
-    await step("a refusal changes no host", async () => {
+    await test.step("a refusal changes no host", async () => {
       const before = daemons();
       await run(`cp ${MAIN} /tmp/good`);
       for (
@@ -97,30 +97,34 @@ Deno.test({
       assert.deepEqual(daemons(), before);
     });
 
-    await fullStep("a master and two workers are added without a move", async () => {
+    await fullStep(test, "a master and two workers are added without a move", async () => {
       await run("echo host3:8081 >>conf/masters && printf 'host3\\nhost3\\n' >conf/workers");
       assert.equal(await moves(() => killAfterEachStep(cluster, "apply", { on: first })), 0);
       await run("./masterd status --wait 60");
       assert.equal(daemonsOn(third).length, 3);
     });
 
-    await fullStep("one of two workers of a host is removed", async () => {
+    await fullStep(test, "one of two workers of a host is removed", async () => {
       await run("echo host3 >conf/workers && ./masterd apply");
       assert.equal(daemonsOn(third).length, 2);
       assert.match(await run("./masterd apply"), NOTHING);
     });
 
-    await fullStep("a removed leader hands over once, to a master that has restarted", async () => {
-      await run("./masterd switchover host3:8081");
-      await run("sed -i /host3/d conf/masters conf/workers");
-      await set("masterd.jobmanager.stop-signal", "SIGTERM");
-      assert.equal(await moves(() => killAfterEachStep(cluster, "apply", { on: first })), 1);
-      assert.deepEqual(daemonsOn(third), []);
-      await run("! grep host3 conf/masters", { on: third });
-      assert.match(await run("./masterd apply"), NOTHING);
-    });
+    await fullStep(
+      test,
+      "a removed leader hands over once, to a master that has restarted",
+      async () => {
+        await run("./masterd switchover host3:8081");
+        await run("sed -i /host3/d conf/masters conf/workers");
+        await set("masterd.jobmanager.stop-signal", "SIGTERM");
+        assert.equal(await moves(() => killAfterEachStep(cluster, "apply", { on: first })), 1);
+        assert.deepEqual(daemonsOn(third), []);
+        await run("! grep host3 conf/masters", { on: third });
+        assert.match(await run("./masterd apply"), NOTHING);
+      },
+    );
 
-    await fullStep("--stop restarts the only server, and renames a master", async () => {
+    await fullStep(test, "--stop restarts the only server, and renames a master", async () => {
       await run("echo autopurge.snapRetainCount=5 >>conf/zoo.cfg");
       await run("sed -i s/host2:8081/host2:8082/ conf/masters");
       const count = await moves(() => killAfterEachStep(cluster, "apply --stop", { on: first }));
@@ -131,6 +135,7 @@ Deno.test({
     });
 
     await fullStep(
+      test,
       "a secret in conf restarts all masters, and moves the service once",
       async () => {
         await run("mkdir -m 700 conf/secrets");
@@ -142,7 +147,7 @@ Deno.test({
       },
     );
 
-    await fullStep("a dead host is refused, skipped in maintenance, or removed", async () => {
+    await fullStep(test, "a dead host is refused, skipped in maintenance, or removed", async () => {
       await run("echo host3:8081 >>conf/masters && ./masterd apply");
       await third.kill();
       await set("masterd.notify-timeout", "8 s");
@@ -161,7 +166,7 @@ for (const delayS of firstOrAll(0, [0, 0.7])) {
   Deno.test({
     name: `apply changes the ticks of an ensemble, killed ${delayS} s into each step${whyNot}`,
     ignore: !rights,
-    async fn({ step }) {
+    async fn(test) {
       await using network = await Network.start({ hosts: 3 });
       const [first, second] = network.hosts as [Host, Host];
       const cluster = await Cluster.prepare(network, {
@@ -189,21 +194,21 @@ for (const delayS of firstOrAll(0, [0, 0.7])) {
       {
         await using writer = new StateWriter(cluster, network.hosts);
 
-        await step("longer ticks reach the masters first", async () => {
+        await test.step("longer ticks reach the masters first", async () => {
           const order = await change({ tickMs: 1000, sessionMs: 16_000 });
           assert.doesNotMatch(order, /ZooKeeper.*master/);
           // The former servers granted at most 10 s.
           assert.match(await run("curl -s host1:8081/api/v1/status"), /"sessionTimeoutMs":16000\b/);
         });
 
-        await step("shorter ticks reach the servers first", async () => {
+        await test.step("shorter ticks reach the servers first", async () => {
           assert.doesNotMatch(
             await change({ tickMs: 600, sessionMs: 12_000 }),
             /master.*ZooKeeper/,
           );
         });
 
-        await step("of two runs at once, only one restarts the servers", async () => {
+        await test.step("of two runs at once, only one restarts the servers", async () => {
           await run("echo autopurge.snapRetainCount=5 >>conf/zoo.cfg && ./masterd deploy-cluster");
           const runs = [first, second, first].map((on) =>
             cluster.run(on, "./masterd apply", { limitS: 400 })

@@ -1,10 +1,11 @@
 /**
  * An operator deploys an invalid nginx.conf to three hosts that follow the recipe, with nginx bound to a virtual address.
+ * Takes more than two minutes, because it starts a closed cluster, and each operation validates on all masters.
  * @module
  */
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
-import { shortOrFull } from "../support/full_run.ts";
+import { fullStep, shortOrFull } from "../support/full_run.ts";
 import { install } from "../support/hosts/installation.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -24,7 +25,7 @@ Deno.test({
   name: `an invalid nginx.conf is refused or undone${whyNot}`,
   // The scripts start masters without capabilities, so only those of root can add an address.
   ignore: !rights || Deno.uid() !== 0,
-  async fn({ step }) {
+  async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     const operator = network.host(1);
     const run = async (command: string, expected = 0) => {
@@ -53,7 +54,7 @@ Deno.test({
       ./masterd start-cluster --wait=100`,
     );
 
-    await step("a standby passes the validation without the address", async () => {
+    await test.step("a standby passes the validation without the address", async () => {
       const isLeading = (await run(REQUEST)).startsWith("host1");
       assert.match(
         await run(`./masterd switchover ${isLeading ? "host2" : "host1"}`),
@@ -62,7 +63,7 @@ Deno.test({
       assert.doesNotMatch(await ofAllMasters("api/v1/status"), /validationProblem/);
     });
 
-    await step("operations are refused with nginx's message, and no request is lost", async () => {
+    await test.step("operations are refused with nginx's message, and no request is lost", async () => {
       const results = `${network.shared}/results`;
       const readResults = async () => (await Deno.readTextFile(results)).trim().split("\n");
       const client = operator.run(
@@ -105,7 +106,7 @@ Deno.test({
       }
     });
 
-    await step("without validation, a rollback brings the service back", async () => {
+    await fullStep(test, "without validation, a rollback brings the service back", async () => {
       await run(`sed -i '/^masterd.jobmanager.validate:/d' conf/flink-conf.yaml
         ./masterd deploy-cluster; ./masterd reload; ${BREAK}; ./masterd deploy-cluster`);
       assert.match(await run("./masterd program restart", 1), NGINX_SAYS);
@@ -124,37 +125,41 @@ Deno.test({
       await restoreAsPrinted(report);
     });
 
-    await step("no cool-down refuses the next rolling restart", async () => {
+    await fullStep(test, "no cool-down refuses the next rolling restart", async () => {
       assert.match(await run("./masterd rolling-restart"), /Restarted: 3 daemons/);
     });
 
     // The remaining steps share this ensemble, because another one would cost three more starts of Java.
-    await step("doctor's advice brings back a server whose host has a new address", async () => {
-      // Of two servers, the one with the higher number opens the connection, so nobody reaches server 1.
-      const [old, fresh] = ["10.77.0.1", "10.77.0.50"];
-      await operator.root(
-        "sh",
-        "-c",
-        `ip address delete ${old}/24 dev eth0 && ip address add ${fresh}/24 dev eth0`,
-      );
-      for (const host of network.hosts) {
-        await host.root(
+    await fullStep(
+      test,
+      "doctor's advice brings back a server whose host has a new address",
+      async () => {
+        // Of two servers, the one with the higher number opens the connection, so nobody reaches server 1.
+        const [old, fresh] = ["10.77.0.1", "10.77.0.50"];
+        await operator.root(
           "sh",
           "-c",
-          `names=$(sed 's/^${old} /${fresh} /' /etc/hosts) && echo "$names" >/etc/hosts`,
+          `ip address delete ${old}/24 dev eth0 && ip address add ${fresh}/24 dev eth0`,
         );
-      }
-      const pattern = /restart that server on its host \((.*?), with its number/;
-      const report = await until(() => run("./masterd doctor", 1), (text) => pattern.test(text), {
-        intervalMs: 3000,
-      });
-      await run(pattern.exec(report)![1]!.replaceAll("N", "1"));
-      await until(() => run("./masterd quorum-status"), (text) => text.includes("2 follow"), {
-        intervalMs: 3000,
-      });
-    });
+        for (const host of network.hosts) {
+          await host.root(
+            "sh",
+            "-c",
+            `names=$(sed 's/^${old} /${fresh} /' /etc/hosts) && echo "$names" >/etc/hosts`,
+          );
+        }
+        const pattern = /restart that server on its host \((.*?), with its number/;
+        const report = await until(() => run("./masterd doctor", 1), (text) => pattern.test(text), {
+          intervalMs: 3000,
+        });
+        await run(pattern.exec(report)![1]!.replaceAll("N", "1"));
+        await until(() => run("./masterd quorum-status"), (text) => text.includes("2 follow"), {
+          intervalMs: 3000,
+        });
+      },
+    );
 
-    await step("with two hosts off, the reports do not wait for ZooKeeper", async () => {
+    await fullStep(test, "with two hosts off, the reports do not wait for ZooKeeper", async () => {
       await Promise.all([network.host(2).kill(), network.host(3).kill()]);
       // Only a collector that has stopped waiting for the election gives this cause. The last server notices after some seconds.
       await until(

@@ -1,7 +1,8 @@
+/** Takes more than two minutes, because the steps share one cluster, and restart it twice. */
 import assert from "node:assert/strict";
 import { clusterKeyFiles } from "../support/daemons/cluster_key.ts";
 import { TOKENS } from "../support/daemons/tokens.ts";
-import { shortOrFull } from "../support/full_run.ts";
+import { fullStep } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -13,7 +14,7 @@ const MAIN = "conf/flink-conf.yaml";
 Deno.test({
   name: `the advice for a change of each class works as printed${whyNot}`,
   ignore: !rights,
-  async fn({ step }) {
+  async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     const [first, second, third] = network.hosts as [Host, Host, Host];
     const cluster = await Cluster.prepare(network, {
@@ -39,20 +40,24 @@ Deno.test({
     };
     const daemonsOn = (host: Host) =>
       [...host.processes().values()].filter((line) => / (job|task)manager /.test(line));
-    const fullStep = (name: string, fn: () => Promise<void>) =>
-      step({ name, fn, ignore: shortOrFull(true, false) });
     await run("./masterd start-cluster --wait=120");
     await run("echo 42 | ./masterd state put answer", { on: await cluster.leaderHost(first) });
 
-    await step("a deployed zoo.cfg that the embedded server lacks is still found", async () => {
-      const advice = await run("echo maxClientCnxns=77 >>conf/zoo.cfg && ./masterd deploy-cluster");
-      assert.match(advice, /masterd apply --stop/);
-      assert.doesNotMatch(advice, /rolling-restart/);
-      assert.match(await refused("apply"), /Stop all .* and ZooKeeper/);
-      await run("sed -i /maxClientCnxns=77/d conf/zoo.cfg");
-    });
+    await fullStep(
+      test,
+      "a deployed zoo.cfg that the embedded server lacks is still found",
+      async () => {
+        const advice = await run(
+          "echo maxClientCnxns=77 >>conf/zoo.cfg && ./masterd deploy-cluster",
+        );
+        assert.match(advice, /masterd apply --stop/);
+        assert.doesNotMatch(advice, /rolling-restart/);
+        assert.match(await refused("apply"), /Stop all .* and ZooKeeper/);
+        await run("sed -i /maxClientCnxns=77/d conf/zoo.cfg");
+      },
+    );
 
-    await step("a deployment names the command for its changes", async () => {
+    await test.step("a deployment names the command for its changes", async () => {
       await run(`echo 'masterd.notify-timeout: 7 s' >>${MAIN}`);
       assert.match(
         await run("./masterd deploy-cluster"),
@@ -65,7 +70,7 @@ Deno.test({
       );
     });
 
-    await step("a second operation names the first, unless that was killed", async () => {
+    await test.step("a second operation names the first, unless that was killed", async () => {
       const gate = `${network.shared}/gate`;
       const hold =
         `[[ $1 != stop ]] || { touch ${gate}; while [[ -e ${gate} ]]; do sleep 0.1; done; exit 1; }`;
@@ -87,7 +92,7 @@ Deno.test({
       );
     });
 
-    await step("HTTPS is refused, however it has reached the hosts", async () => {
+    await test.step("HTTPS is refused, however it has reached the hosts", async () => {
       const https = `echo 'masterd.http.secure: true' >>${MAIN}`;
       await run(https);
       const advice = await refused("deploy-cluster --force");
@@ -108,24 +113,28 @@ Deno.test({
       await run(`./${/masterd apply --stop/.exec(advice)![0]}`);
     });
 
-    await step("a new cluster ID keeps the state, and a removed host is stopped", async () => {
-      await run(`sed -i 's|cluster-id: .*|cluster-id: /shop|' ${MAIN} && : >conf/workers`);
-      assert.match(await refused("status"), /runs with other settings than conf has now/);
-      await follow(await refused("deploy-cluster"));
-      assert.match(await run("./masterd state get answer", { on: second }), /^42$/m);
-      assert.deepEqual(daemonsOn(third), []);
-      assert.match(
-        await refused("deploy-cluster --rollback"),
-        /cluster-id needs a move of the data/,
-      );
-    });
+    await fullStep(
+      test,
+      "a new cluster ID keeps the state, and a removed host is stopped",
+      async () => {
+        await run(`sed -i 's|cluster-id: .*|cluster-id: /shop|' ${MAIN} && : >conf/workers`);
+        assert.match(await refused("status"), /runs with other settings than conf has now/);
+        await follow(await refused("deploy-cluster"));
+        assert.match(await run("./masterd state get answer", { on: second }), /^42$/m);
+        assert.deepEqual(daemonsOn(third), []);
+        assert.match(
+          await refused("deploy-cluster --rollback"),
+          /cluster-id needs a move of the data/,
+        );
+      },
+    );
 
-    await fullStep("a wrong file on one host can be overwritten", async () => {
+    await fullStep(test, "a wrong file on one host can be overwritten", async () => {
       await run(`sed -i 's|cluster-id: .*|cluster-id: /wrong|' ${MAIN}`, { on: second });
       assert.doesNotMatch(await run("./masterd deploy-cluster"), /needs/);
     });
 
-    await fullStep("a host that has missed a change needs no second stop", async () => {
+    await fullStep(test, "a host that has missed a change needs no second stop", async () => {
       const setHttps = (value: boolean) =>
         `sed -i 's/http.secure: .*/http.secure: ${value}/' ${MAIN}`;
       if (await cluster.leaderHost(first) !== first) await run("./masterd switchover host1:8081");
@@ -146,24 +155,32 @@ Deno.test({
       assert.equal((await cluster.leads()).epoch, epoch);
     });
 
-    await fullStep("renamed masters stop in the right order, and the storage moves", async () => {
-      const { epoch } = await cluster.leads();
-      await run(
-        `printf '%s\\n' ${first.addresses[0]}:8081 ${second.addresses[0]}:8082 >conf/masters`,
-      );
-      assert.match(await refused("deploy-cluster"), /conf\/masters needs a stop of the cluster/);
-      await run(`sed -i 's|/storage$|/moved|' ${MAIN}`);
-      await follow(await refused("deploy-cluster"));
-      assert.equal(cluster.commandLog.leaderships.filter((one) => one.epoch > epoch).length, 1);
-      assert.match(await run("./masterd state get answer"), /^42$/m);
-    });
+    await fullStep(
+      test,
+      "renamed masters stop in the right order, and the storage moves",
+      async () => {
+        const { epoch } = await cluster.leads();
+        await run(
+          `printf '%s\\n' ${first.addresses[0]}:8081 ${second.addresses[0]}:8082 >conf/masters`,
+        );
+        assert.match(await refused("deploy-cluster"), /conf\/masters needs a stop of the cluster/);
+        await run(`sed -i 's|/storage$|/moved|' ${MAIN}`);
+        await follow(await refused("deploy-cluster"));
+        assert.equal(cluster.commandLog.leaderships.filter((one) => one.epoch > epoch).length, 1);
+        assert.match(await run("./masterd state get answer"), /^42$/m);
+      },
+    );
 
-    await fullStep("a new host gets no other cluster ID beside the running masters", async () => {
-      await run("rm -rf ./*", { on: third });
-      await run(`echo host3:8081 >>conf/masters && sed -i 's|/shop|/mall|' ${MAIN}`);
-      assert.match(await refused("start-cluster"), /masterd was not installed on host3/);
-      await run("./masterd stop-cluster");
-      assert.deepEqual([first, second].flatMap(daemonsOn), []);
-    });
+    await fullStep(
+      test,
+      "a new host gets no other cluster ID beside the running masters",
+      async () => {
+        await run("rm -rf ./*", { on: third });
+        await run(`echo host3:8081 >>conf/masters && sed -i 's|/shop|/mall|' ${MAIN}`);
+        assert.match(await refused("start-cluster"), /masterd was not installed on host3/);
+        await run("./masterd stop-cluster");
+        assert.deepEqual([first, second].flatMap(daemonsOn), []);
+      },
+    );
   },
 });

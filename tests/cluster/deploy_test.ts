@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { VERSION } from "../../src/base/version.ts";
 import { Cluster } from "./cluster.ts";
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { writeProgram } from "../support/hosts/installation.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
@@ -14,7 +15,7 @@ async function found(cluster: Cluster, hosts: readonly Host[]): Promise<string[]
   return await Promise.all(hosts.map(async (host) => (await cluster.run(host, look)).lines));
 }
 
-Deno.test({
+fullTest({
   name: `deploy-cluster.sh switches no host if the disk of one is full${whyNot}`,
   ignore: !rights,
   async fn() {

@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
 import { writeDebianHosts } from "./host_problems.ts";
+import { fullTest } from "../support/full_run.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
 
-Deno.test({
+fullTest({
   name: `check-config shows the fix for an /etc/hosts that prevents a quorum${whyNot}`,
   ignore: !rights,
   async fn() {

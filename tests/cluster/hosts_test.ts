@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -68,7 +69,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+fullTest({
   name: `stop-cluster.sh stops only its own daemons, whatever the PID files contain${whyNot}`,
   ignore: !rights,
   async fn() {

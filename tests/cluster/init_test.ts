@@ -1,5 +1,7 @@
+/** Takes more than two minutes, because it sets up a closed cluster as the manual does, with all checks. */
 import assert from "node:assert/strict";
 import { cp, rm } from "node:fs/promises";
+import { fullStep } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { writeDebianHosts } from "./host_problems.ts";
@@ -39,7 +41,7 @@ async function refusesUnfitHosts(network: Network): Promise<void> {
 Deno.test({
   name: `four commands lead from a tarball to a failover on three hosts${whyNot}`,
   ignore: !rights,
-  async fn() {
+  async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     await Promise.all(network.hosts.map(writeDebianHosts));
     const operator = network.host(1);
@@ -56,16 +58,18 @@ Deno.test({
       succeed(`cd /opt/masterd && ${command}`, host);
 
     await succeed("tar -xzf masterd.tar.gz -C /opt");
-    await refusesUnfitHosts(network);
+    await fullStep(test, "init refuses unfit hosts", () => refusesUnfitHosts(network));
     for (const host of network.hosts) await succeed("mkdir data && : >data/db", host);
     await succeed("echo production >data/db", network.host(3));
     const init = "./masterd init host1 host2 host3 --command 'sleep 600'";
-    const refusal = await operator.run(
-      `cd /opt/masterd && ${init} -D masterd.jobmanager.files=$HOME/data/`,
-      { limitS: 240 },
-    );
-    assert.equal(refusal.code, 1, refusal.errors);
-    assert.match(refusal.errors, /^ {2}host2: 1 file \(0 B\).*\n {2}host3: 1 file \(11 B\)/m);
+    await fullStep(test, "init refuses files that differ", async () => {
+      const refusal = await operator.run(
+        `cd /opt/masterd && ${init} -D masterd.jobmanager.files=$HOME/data/`,
+        { limitS: 240 },
+      );
+      assert.equal(refusal.code, 1, refusal.errors);
+      assert.match(refusal.errors, /^ {2}host2: 1 file \(0 B\).*\n {2}host3: 1 file \(11 B\)/m);
+    });
     const { lines, errors } = await inHome(`${init} --files ~/data/ --files-from host3`);
     assert.match(errors, /\bhost2[\w, ]*: note: its own name resolves to 127\.0\.1\.1/m);
     assert.match(lines.at(-1)!, /^Next: \.\/masterd (start-cluster --wait|install-units)$/);

@@ -17,12 +17,13 @@ const PROGRESS = "^(Step [0-9]+ of [0-9]+: )(.*)|^()((Restarting|Handing) [^(]*)
 
 /**
  * Repeats `masterd ARGS` until it succeeds. Each run is killed as soon as it announces work at which no earlier run was
- * killed, or `delayS` later, in the middle of that work. Returns the output of each run.
+ * killed, or `delayS` later, in the middle of that work. `only` selects the work by a part of its text. Returns the
+ * output of each run.
  */
 export async function killAfterEachStep(
   site: Site,
   args: string,
-  { on, delayS = 0 }: { on: Host; delayS?: number },
+  { on, delayS = 0, only = "" }: { on: Host; delayS?: number; only?: string },
 ): Promise<string[]> {
   const seen = join(site.network.shared, `killed-${crypto.randomUUID()}`);
   const script = `touch ${seen}; progress=${quoted(PROGRESS)}
@@ -31,6 +32,7 @@ export async function killAfterEachStep(
       echo "$line"
       [[ $line =~ $progress ]] || continue
       work=\${BASH_REMATCH[2]}\${BASH_REMATCH[4]}
+      [[ $work == *${quoted(only)}* ]] || continue
       ! grep -qxF -e "$work" ${seen} || continue
       echo "$work" >>${seen}; sleep ${delayS}; kill -KILL $pid
     done
@@ -39,9 +41,11 @@ export async function killAfterEachStep(
   while (true) {
     const { code, lines } = await site.run(on, script, { limitS: LIMIT_S });
     outputs.push(lines.join("\n"));
-    if (code === 0) return outputs;
+    if (code === 0) break;
     assert.equal(code, 128 + 9, outputs.join("\n---\n"));
   }
+  assert.ok(outputs.length > 1, `no run was killed:\n${outputs[0]}`);
+  return outputs;
 }
 
 /** Stores new entries through the master of each of some hosts, and notes those that were acknowledged. */

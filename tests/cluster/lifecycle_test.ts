@@ -1,5 +1,7 @@
+/** Takes more than two minutes, because it starts, restarts and stops eight daemons through the scripts. */
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
+import { fullStep } from "../support/full_run.ts";
 import type { Host, Outcome } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -110,7 +112,7 @@ Deno.test({
   name:
     `a cluster of three hosts can be deployed, started, repaired, restarted and stopped${whyNot}`,
   ignore: !rights,
-  async fn() {
+  async fn(test) {
     await using network = await Network.start({ hosts: 3 });
     const cluster = await Cluster.prepare(network, {
       masters: ["host1:8081", "[fd77::2]:8081"],
@@ -122,7 +124,7 @@ Deno.test({
     const operator = network.host(3);
     await cluster.install([operator]);
     await bringUp(cluster, operator);
-    await loseLeader(cluster, operator);
+    await fullStep(test, "the host of the leader is lost", () => loseLeader(cluster, operator));
     await restartAll(cluster, operator);
     await stop(cluster, operator);
   },

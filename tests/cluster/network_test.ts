@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { readdir, readFile } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { TestProcess } from "../support/process.ts";
 import { until } from "../support/until.ts";
 import type { Host } from "../support/hosts/host.ts";
@@ -37,7 +38,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+fullTest({
   name:
     `a host does not answer while it is unplugged, muted or stopped, and answers afterwards${whyNot}`,
   ignore: !rights,

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -24,7 +25,7 @@ function otherHost(network: Network, host: Host): Host {
   return network.hosts.find((other) => other !== host)!;
 }
 
-Deno.test({
+fullTest({
   name: `check-config warns about loopback listen addresses in a cluster of several hosts${whyNot}`,
   ignore: !rights,
   async fn() {
@@ -57,7 +58,7 @@ Deno.test({
   },
 });
 
-Deno.test({
+fullTest({
   name:
     `check-config warns about state on a local disk, which the next leader cannot read${whyNot}`,
   ignore: !rights,

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { cp } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -15,8 +16,12 @@ async function succeed(host: Host, script: string): Promise<string[]> {
   return outcome.lines;
 }
 
-function test(name: string, hosts: number, fn: (network: Network) => Promise<void>): void {
-  Deno.test(name + whyNot, { ignore: !rights }, async () => {
+function test(
+  name: string,
+  { hosts, define = Deno.test }: { hosts: number; define?: typeof Deno.test },
+  fn: (network: Network) => Promise<void>,
+): void {
+  define(name + whyNot, { ignore: !rights }, async () => {
     assert.ok(existsSync(BINARY), `${BINARY} is missing: run make build`);
     await using network = await Network.start({ hosts });
     await cp(BINARY, network.host(1).path("/opt/download"));
@@ -27,7 +32,7 @@ function test(name: string, hosts: number, fn: (network: Network) => Promise<voi
 
 test(
   "Flink's example of two masters runs from the binary and its three files",
-  1,
+  { hosts: 1, define: fullTest },
   async (network) => {
     const run = async (script: string) =>
       (await succeed(network.host(1), script)).map((line) => line.replace(/pid: \d+/, "pid: N"));
@@ -64,7 +69,7 @@ high-availability.storageDir: file://$PWD/recovery" >conf/flink-conf.yaml
 
 test(
   "one binary starts two hosts, and an upgrade to a binary keeps the operator's files",
-  2,
+  { hosts: 2 },
   async (network) => {
     const run = (script: string) => succeed(network.host(1), script);
     await run(
@@ -85,23 +90,27 @@ test(
   },
 );
 
-test("init leaves the data of an open cluster alone, also on another host", 2, async (network) => {
-  const [first, second] = [network.host(1), network.host(2)];
-  const init = "./masterd init host2 host1 --no-workers --command 'sleep 600'";
-  const refusal = async (options: string) =>
-    (await succeed(first, `if ${init} ${options} 2>&1; then false; fi`)).join("\n");
-  await second.run(`mkdir -p ~/m/state/zookeeper-0/version-2`);
-  assert.match(await refusal(""), /zookeeper-0 on host2\. .*--no-secure, and run masterd secure/);
-  await succeed(first, `${init} --no-secure; ${init}`);
-  assert.match(await refusal("--secure"), /is open and has data .* on host2\. .*masterd secure/);
-  await succeed(first, "test ! -e conf/zookeeper.pem");
-  await second.run(`mv ~/m/state/zookeeper-0/{version-2,lost+found}`);
-  await succeed(first, `rm -r conf; ${init}; test -e conf/zookeeper.pem`);
-});
+test(
+  "init leaves the data of an open cluster alone, also on another host",
+  { hosts: 2 },
+  async (network) => {
+    const [first, second] = [network.host(1), network.host(2)];
+    const init = "./masterd init host2 host1 --no-workers --command 'sleep 600'";
+    const refusal = async (options: string) =>
+      (await succeed(first, `if ${init} ${options} 2>&1; then false; fi`)).join("\n");
+    await second.run(`mkdir -p ~/m/state/zookeeper-0/version-2`);
+    assert.match(await refusal(""), /zookeeper-0 on host2\. .*--no-secure, and run masterd secure/);
+    await succeed(first, `${init} --no-secure; ${init}`);
+    assert.match(await refusal("--secure"), /is open and has data .* on host2\. .*masterd secure/);
+    await succeed(first, "test ! -e conf/zookeeper.pem");
+    await second.run(`mv ~/m/state/zookeeper-0/{version-2,lost+found}`);
+    await succeed(first, `rm -r conf; ${init}; test -e conf/zookeeper.pem`);
+  },
+);
 
 test(
   "a closed cluster works with a host name that Java rejects in a handshake",
-  1,
+  { hosts: 1, define: fullTest },
   async (network) => {
     const host = network.host(1);
     await Deno.writeTextFile(host.path("/etc/hosts"), `${host.addresses[0]} db_1\n`, {
@@ -124,7 +133,7 @@ test(
 
 test(
   "a leader answers while the background threads of its runtime get no time",
-  1,
+  { hosts: 1 },
   async (network) => {
     const host = network.host(1);
     await cp(

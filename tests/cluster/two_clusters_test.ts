@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -35,7 +36,7 @@ async function clusters(cluster: Cluster, operator: Host): Promise<string[]> {
   return lines.slice(1).map((line) => line.split(/ {2,}/).slice(0, 2).join(" "));
 }
 
-Deno.test({
+fullTest({
   name: `two installations on the same hosts do not affect each other${whyNot}`,
   ignore: !rights,
   async fn() {

@@ -1,10 +1,11 @@
 /**
  * Upgrades the previous release to the sources, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. UPGRADE_TOKEN=none
- * omits masterd.token-file.
+ * omits masterd.token-file. Takes more than two minutes, because an upgrade and a rollback restart all daemons three times.
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../src/base/version.ts";
 import type { NotifyEvent } from "../../src/master/notify/event.ts";
+import { fullStep, shortOrFull } from "../support/full_run.ts";
 import { previousRelease } from "../support/earlier_release.ts";
 import { until } from "../support/until.ts";
 import { Cluster } from "./cluster.ts";
@@ -134,7 +135,7 @@ for daemon in jobmanager taskmanager; do
   ~/new/masterd $daemon >~/$daemon.log 2>&1 </dev/null & echo $! >>~/pids
 done`,
   );
-  for (const directory of [".", ".", "~/new", "~/new"]) {
+  for (const directory of shortOrFull([".", "~/new"], [".", ".", "~/new", "~/new"])) {
     await run(cluster, operator, switchOverWith(directory));
     const [leader] = await run(cluster, operator, "./masterd leader");
     await until(
@@ -186,19 +187,23 @@ Deno.test({
       assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
     });
 
-    await test.step("refuses a version that ignores a key, and shows its warnings", async () => {
-      const binary = `#!/bin/bash\n[[ $1 != check-config ]] || echo a warning >&2`;
-      const { code, errors } = await upgrade(cluster, `echo '${binary}' >masterd`);
-      assert.equal(code, 78, errors);
-      assert.match(errors, /^host2: a warning$/m);
-      assert.match(
-        errors,
-        /ignores settings that are in use: .*masterd\.jobmanager\.ready.*--force/,
-      );
-      assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
-    });
+    await fullStep(
+      test,
+      "refuses a version that ignores a key, and shows its warnings",
+      async () => {
+        const binary = `#!/bin/bash\n[[ $1 != check-config ]] || echo a warning >&2`;
+        const { code, errors } = await upgrade(cluster, `echo '${binary}' >masterd`);
+        assert.equal(code, 78, errors);
+        assert.match(errors, /^host2: a warning$/m);
+        assert.match(
+          errors,
+          /ignores settings that are in use: .*masterd\.jobmanager\.ready.*--force/,
+        );
+        assert.deepEqual(await filesIn(cluster, "masterd bin conf"), old);
+      },
+    );
 
-    await test.step("refuses a version that is too old, whatever the options", async () => {
+    await fullStep(test, "refuses a version that is too old, whatever the options", async () => {
       const operator = network.host(1);
       await run(cluster, operator, "cd; echo 0.8.0 >packed/VERSION; tar -cf old.tar -C packed .");
       const command = "~/new/masterd upgrade --force --no-restart ~/old.tar";
@@ -236,8 +241,13 @@ Deno.test({
       if (FROM) await run(cluster, network.host(1), switchOverWith("."));
     });
 
-    await test.step("neither that nor a rolling restart sends a warning", async () => {
-      await run(cluster, network.host(1), "MASTERD_RESTART_TIMEOUT=120 ./masterd rolling-restart");
+    await test.step("neither that nor a rolling restart sends a warning", async (test) => {
+      await fullStep(
+        test,
+        "a rolling restart",
+        () =>
+          run(cluster, network.host(1), "MASTERD_RESTART_TIMEOUT=120 ./masterd rolling-restart"),
+      );
       const events = await eventsSince(cluster, since);
       assert.ok(events.some(({ event }) => event === "leader"));
       assert.deepEqual(

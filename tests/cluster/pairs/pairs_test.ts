@@ -5,7 +5,7 @@
 import assert from "node:assert/strict";
 import { delay } from "../../../src/base/async/delay.ts";
 import { inParallel } from "../../../src/base/async/in_parallel.ts";
-import { shortOrFull } from "../../support/full_run.ts";
+import { fullTest, shortOrFull } from "../../support/full_run.ts";
 import { rights, whyNot } from "../../support/hosts/namespaces.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
@@ -22,7 +22,7 @@ const SETTLE_MS = 14_000;
 const PARALLEL_PAIRS = 3;
 /** Deno cannot attribute a leak to one of several concurrent steps. It still checks the whole test. */
 const CONCURRENT = { sanitizeOps: false, sanitizeResources: false, sanitizeExit: false };
-const SHORT_RUN = ["a busy mount and a switchover", "a dead link and a restart of the master"];
+const SHORT_RUN = "a busy mount and a switchover";
 
 /** With each of these, one host can still serve. */
 const TROUBLES: Record<string, Step> = {
@@ -129,13 +129,13 @@ Deno.test(`one host serves after each pair${whyNot}`, { ignore: !rights }, async
     .flatMap((trouble) =>
       events.map((event) => ({ trouble, event, name: `${trouble} and ${event}` }))
     )
-    .filter(({ name }) => shortOrFull(SHORT_RUN.includes(name), true));
+    .filter(({ name }) => shortOrFull(name === SHORT_RUN, true));
   await inParallel(pairs, shortOrFull(1, PARALLEL_PAIRS), async ({ trouble, event, name }) => {
     await test.step({ ...CONCURRENT, name, fn: () => runPair(trouble, event) });
   });
 });
 
-Deno.test(
+fullTest(
   `a leader without a link stays until it can unmount${whyNot}`,
   { ignore: !rights },
   () =>
