@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fullTest } from "../support/full_run.ts";
 import { debianJar } from "../support/zookeeper_installation.ts";
 import type { ZooKeeperKind } from "../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
@@ -41,6 +42,9 @@ Deno.test("the Java client gets the same results from the embedded server as fro
   await assertSame("ClientExercises", classPath, CLIENT_LINES);
 });
 
-Deno.test("Curator's recipes get the same results from the embedded server as from Apache ZooKeeper", async () => {
-  await assertSame("CuratorExercises", curatorClassPath(), CURATOR_LINES);
-});
+fullTest(
+  "Curator's recipes get the same results from the embedded server as from Apache ZooKeeper",
+  async () => {
+    await assertSame("CuratorExercises", curatorClassPath(), CURATOR_LINES);
+  },
+);

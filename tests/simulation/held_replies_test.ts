@@ -1,5 +1,6 @@
 /** Repeats short runs, and holds back each reply to a master in turn. The fault strikes while that reply is in flight. */
 import assert from "node:assert/strict";
+import { shortOrFull } from "../support/full_run.ts";
 import { deviceOf } from "./claims.ts";
 import type { Cluster, Settings } from "./cluster.ts";
 import { SERVERS } from "./ensemble.ts";
@@ -7,6 +8,9 @@ import { expectFencedRecovery, FENCE_SETTINGS } from "./fence_faults.ts";
 import type { Master } from "./master.ts";
 import { expectRecovery } from "./recovery.ts";
 import { runScenario } from "./scenario.ts";
+
+/** The later replies of a run are mostly heartbeats and promises that repeat. */
+const STRIDE = shortOrFull(3, 1);
 
 type Masters = Record<"a" | "b" | "c", Master>;
 
@@ -92,7 +96,7 @@ async function runWith(
 for (const [name, run] of Object.entries(RUNS)) {
   Deno.test(`${name} are safe, whichever reply is in flight during a fault`, async () => {
     let held = 0;
-    while (await runWith(run, held)) held++;
+    while (await runWith(run, held)) held += held < 8 ? 1 : STRIDE;
     assert.ok(held > 5, `only ${held} replies`);
   });
 }

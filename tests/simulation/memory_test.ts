@@ -221,7 +221,7 @@ scenario("a lost or unwritable record delays no failover", async (cluster, world
 }, { isFailsafe: false });
 
 Deno.test("random changes of the election violate no guarantee", async () => {
-  for (let seed = 1; seed <= shortOrFull(4, 24); seed++) {
+  for (let seed = 1; seed <= shortOrFull(2, 24); seed++) {
     const { violation } = await simulateElections(seed);
     const replay = `tools/faults.sh simulation --elections --seed ${seed}`;
     assert.equal(violation, undefined, `${violation}: ${replay}`);

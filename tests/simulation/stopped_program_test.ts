@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { shortOrFull } from "../support/full_run.ts";
 import { SERVERS } from "./ensemble.ts";
 import { breakCommand } from "./failing_commands.ts";
 import { expectLeader } from "./recovery.ts";
@@ -16,7 +17,7 @@ scenario("a stopped program stays so after a power failure", async (cluster, wor
 });
 
 scenario("a stop holds at each moment of a takeover", async (cluster, world) => {
-  for (let delayMs = 0; delayMs < 60; delayMs += 3) {
+  for (let delayMs = 0; delayMs < 60; delayMs += shortOrFull(9, 3)) {
     const leader = cluster.leader!;
     cluster.program.request("stop");
     await world.run(delayMs);

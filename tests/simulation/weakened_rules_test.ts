@@ -1,3 +1,4 @@
+/** Takes more than two minutes, because each rule needs a process that loads its weakened source. */
 import assert from "node:assert/strict";
 import { runWeakened, VIOLATION, WEAKENED_RULES } from "./weakened_rules.ts";
 
@@ -13,6 +14,9 @@ for (const [name, rule] of Object.entries(WEAKENED_RULES)) {
   Deno.test(`the simulation detects a weakened rule: ${name}`, async () => {
     const files = filesWith(rule.scenario);
     assert.ok(files.length > 0, `no test file has the scenario "${rule.scenario}"`);
-    assert.match(await runWeakened(rule, ["test", "--filter", rule.scenario, ...files]), VIOLATION);
+    assert.match(
+      await runWeakened(rule, ["test", "--fail-fast", "--filter", rule.scenario, ...files]),
+      VIOLATION,
+    );
   });
 }

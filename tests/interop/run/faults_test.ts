@@ -9,7 +9,7 @@ import { formatTable } from "../../../bench/table.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { randomSource } from "../../support/random_source.ts";
-import { shortOrFull } from "../../support/full_run.ts";
+import { firstOrAll, shortOrFull } from "../../support/full_run.ts";
 import { ContestedLock } from "./contested_lock.ts";
 import { curatorLock, kazooLock, type Victim } from "./lock_program.ts";
 import { ProxiedServers } from "./proxied_servers.ts";
@@ -106,7 +106,7 @@ function formatFailovers(failovers: readonly Failover[]): string {
   return formatTable([["", "failovers", "median ms", "maximum ms"], ...rows]);
 }
 
-for (const count of [1, 3] as const) {
+for (const count of firstOrAll(1, [3, 1] as const)) {
   const title = `${ROUNDS} faults with ${count === 1 ? "a ZooKeeper server" : "three servers"}`;
   Deno.test(`masterd run with locks of Kazoo and Curator: ${title}`, async () => {
     const { seed, below } = randomSource();

@@ -4,6 +4,7 @@
  */
 import assert from "node:assert/strict";
 import { connect } from "#zookeeper";
+import { fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { curatorLock, LockProgram } from "./lock_program.ts";
@@ -49,7 +50,7 @@ Deno.test("masterd run warns if Curator learns the addresses of the servers, and
   await until(() => zk.getChildren("/lock"), ({ children }) => children.length === 0);
 });
 
-Deno.test("masterd run does not warn if Curator finds no addresses of the servers", async () => {
+fullTest("masterd run does not warn if Curator finds no addresses of the servers", async () => {
   await using stack = new AsyncDisposableStack();
   const { servers, program } = await startCurator(stack, { publishesAddresses: false });
   // Curator reads the configuration again after each reconnect.

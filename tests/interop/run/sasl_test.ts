@@ -1,3 +1,4 @@
+import { firstOrAll } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { QUICK_JVM, ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { curatorLock, LockProgram } from "./lock_program.ts";
@@ -10,7 +11,7 @@ const LOGINS = `
   Client { ${LOGIN_MODULE} username="bob" password="secret"; };
 `;
 
-for (const isRequired of [false, true]) {
+for (const isRequired of firstOrAll(1, [true, false])) {
   const title = isRequired ? "requires SASL" : "supports SASL";
   Deno.test(`masterd run ends the session of a killed program if the server ${title}`, async () => {
     await using stack = new AsyncDisposableStack();
