@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
 # Frees and reports busy ext4, xfs and btrfs file systems on loop devices, in a PID and mount namespace of its own. Needs root.
+# It takes more than two minutes, because the cases run one at a time, and mostly wait for the kernel.
 #   disks.sh [--filter TEXT]
 set -euo pipefail
 

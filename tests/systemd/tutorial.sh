@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
 # Runs the commands of the tutorial and the README, as these pages have them, with the single binary.
 # FORMS selects some of the last functions. On a busy machine, FAILOVER_MS adds a failover time to `init`.
+# It takes more than two minutes, because each form sets up a closed cluster on hosts with systemd.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh

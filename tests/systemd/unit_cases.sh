@@ -3,7 +3,7 @@
 # or their functions `case_NAME` by NAME. No case may leave two hosts with a part of the group at any moment.
 # With FENCED=1, the cases of `full_group` have fencing, and so share their cluster with those of the file `fencing`.
 # Raise FAILOVER_MS on a busy machine. PREVIOUS is the tarball of the previous release. FENCED=1 also applies to OCF
-# resources.
+# resources. It takes more than two minutes, because each set of options needs a new cluster, and failovers wait for leases.
 set -Eeuo pipefail
 # shellcheck source=tests/support/probes.sh
 source tests/support/probes.sh

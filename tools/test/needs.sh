@@ -10,6 +10,13 @@ readonly QUICK="${PWD}/.cache/quick-starts"
 
 deno_test() { tools/deno.sh test --no-check --allow-all --parallel "$@"; }
 
+# Runs all rounds and variants of the test files that have more than CI runs.
+full_tests() { # PATH...
+  local files
+  mapfile -t files < <(grep -rlE --include='*_test.ts' '/(full_run|recipe_faults|row)\.ts' "$@" | sort)
+  MASTERD_TEST_FULL=1 deno_test "${files[@]}"
+}
+
 # It has no network then, so its needs must install everything.
 isolated() { unshare --net --mount "$@"; }
 

@@ -15,10 +15,10 @@ const ROWS = bash("tools/test/run.sh --list").trim().split("\n").map((line) => {
   return { name, tier, command };
 });
 
-/** The files and directories that these rows name. The campaigns only search theirs. */
+/** The files and directories that these rows name. */
 function pathsOf(rows: typeof ROWS): string[] {
   const words = rows.flatMap(({ command }) =>
-    command.replace(/\$\(grep .*/, "").match(/(?<=^| )(?:tests|tools)\/(?:[^\s()]|\([^()]*\))+/g) ??
+    command.match(/(?<=^| )(?:tests|tools)\/(?:[^\s()]|\([^()]*\))+/g) ??
       []
   );
   return bash(`printf '%s\\n' ${words.join(" ")}`).trim().split("\n");
@@ -26,10 +26,23 @@ function pathsOf(rows: typeof ROWS): string[] {
 
 const BEFORE_RELEASE = ROWS.filter(({ tier }) => tier !== "soak");
 
+function withoutRow(files: string[], rows: typeof ROWS): string[] {
+  const paths = pathsOf(rows);
+  return files.filter((file) => !paths.some((path) => `${file}/`.startsWith(`${path}/`)));
+}
+
 Deno.test("each test file has a row outside the endurance runs", () => {
-  const paths = pathsOf(BEFORE_RELEASE);
-  const isCovered = (file: string) => paths.some((path) => `${file}/`.startsWith(`${path}/`));
-  assert.deepEqual(glob("tests/**/*_test.ts").filter((file) => !isCovered(file)), []);
+  // full_tests only searches its directories.
+  const rows = BEFORE_RELEASE.filter(({ command }) => !command.startsWith("full_tests"));
+  assert.deepEqual(withoutRow(glob("tests/**/*_test.ts"), rows), []);
+});
+
+Deno.test("each test file with further variants has a full run before a release", () => {
+  const files = glob("tests/**/*_test.ts").filter((file) => read(file).includes("/full_run.ts"));
+  const rows = BEFORE_RELEASE.filter(({ command }) =>
+    /^(full_tests|MASTERD_TEST_FULL)/.test(command)
+  );
+  assert.deepEqual(withoutRow(files, rows), []);
 });
 
 Deno.test("each script and program of the tests has a row, or is called by one that has", () => {

@@ -1,5 +1,5 @@
 # shellcheck shell=bash disable=SC2154
-# With fence_ipmilan. .ci/run runs these cases. After each case, unit_cases.sh checks that no other host has lost power.
+# With fence_ipmilan. After each case, unit_cases.sh checks that no other host has lost power.
 
 fenced_group() { FENCED=1 full_group; }
 
