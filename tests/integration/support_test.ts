@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { fourLetterWord } from "../support/four_letter_word.ts";
+import { fullTest } from "../support/full_run.ts";
 import { TcpProxy } from "../support/tcp_proxy.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperEnsemble } from "../support/zookeeper_ensemble.ts";
@@ -48,13 +49,13 @@ Deno.test("ZooKeeperServer.start() fails with the server's log in the message", 
   );
 });
 
-Deno.test("ZooKeeperServer can be reached through a proxy", async () => {
+fullTest("ZooKeeperServer can be reached through a proxy", async () => {
   await using server = await ZooKeeperServer.start();
   await using proxy = TcpProxy.start({ target: server.address });
   assert.equal(await fourLetterWord(proxy.address, "ruok"), "imok");
 });
 
-Deno.test("ZooKeeperEnsemble elects another leader when the leader is killed", async () => {
+fullTest("ZooKeeperEnsemble elects another leader when the leader is killed", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();
   const first = await ensemble.leader();
   assert.equal((await ensemble.followers()).length, 2);
@@ -68,7 +69,7 @@ Deno.test("ZooKeeperEnsemble elects another leader when the leader is killed", a
   assert.ok(followers.includes(first));
 });
 
-Deno.test("ZooKeeperEnsemble.link() can disconnect a follower from its leader", async () => {
+fullTest("ZooKeeperEnsemble.link() can disconnect a follower from its leader", async () => {
   await using ensemble = await ZooKeeperEnsemble.start({ settings: { syncLimit: 2 } });
   const leader = await ensemble.leader();
   const [follower, other] = await ensemble.followers();

@@ -5,7 +5,7 @@ import { TestProcess } from "./process.ts";
 import { until } from "./until.ts";
 import { findZooKeeper } from "./zookeeper_installation.ts";
 import { endApacheSession } from "./apache_sessions.ts";
-import { type ZooKeeperKind, zooKeeperKind } from "./zookeeper_kind.ts";
+import { quickKind, type ZooKeeperKind, zooKeeperKind } from "./zookeeper_kind.ts";
 
 // With these options a server starts in a quarter of a second; a server under load is faster
 // without them.
@@ -39,6 +39,8 @@ export interface ZooKeeperServerOptions {
   home?: string;
   /** Replaces the options for a fast start. */
   jvmOptions?: readonly string[];
+  /** Whether the embedded server omits the flushes of its journal. Apache's always does so here. */
+  skipsFlush?: boolean;
 }
 
 /**
@@ -52,6 +54,7 @@ export class ZooKeeperServer implements AsyncDisposable {
   readonly #binary: string | undefined;
   readonly #home: string | undefined;
   readonly #jvmOptions: readonly string[];
+  readonly #environment: Record<string, string>;
   #process: TestProcess | undefined;
 
   /** Starts a server and waits until it is running. */
@@ -69,6 +72,11 @@ export class ZooKeeperServer implements AsyncDisposable {
     return server;
   }
 
+  /** Starts the cheapest server, for a test whose subject is neither the server nor the client. */
+  static startQuick(options: ZooKeeperServerOptions = {}): Promise<ZooKeeperServer> {
+    return ZooKeeperServer.start({ kind: quickKind, skipsFlush: true, ...options });
+  }
+
   private constructor(port: number, directory: string, options: ZooKeeperServerOptions) {
     this.port = port;
     this.#directory = directory;
@@ -76,6 +84,7 @@ export class ZooKeeperServer implements AsyncDisposable {
     this.#binary = options.binary;
     this.#home = options.home;
     this.#jvmOptions = options.jvmOptions ?? QUICK_JVM;
+    this.#environment = options.skipsFlush ? { MASTERD_TEST_NO_FLUSH: "1" } : {};
   }
 
   /** The connect string of this server. */
@@ -147,7 +156,7 @@ export class ZooKeeperServer implements AsyncDisposable {
 
   async #launch(): Promise<void> {
     const [program, ...args] = this.#kind === "apache" ? this.#apache() : this.#embedded();
-    const server = TestProcess.start(program!, { args });
+    const server = TestProcess.start(program!, { args, env: this.#environment });
     this.#process = server;
     const limit = new AbortController();
     server.ended.then(() => limit.abort(new Error("the server ended")));

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "#zookeeper";
+import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
@@ -163,8 +164,8 @@ function mistakes(quorum: string): Record<string, [files: Record<string, string>
 }
 
 Deno.test("start-cluster.sh reports every configuration error, exits with 78 and leaves nothing behind", async (t) => {
-  await using server = await ZooKeeperServer.start();
-  for (const [name, [files, says]] of Object.entries(mistakes(server.address))) {
+  await using server = await ZooKeeperServer.startQuick();
+  for (const [name, [files, says]] of firstOrAll(1, Object.entries(mistakes(server.address)))) {
     await t.step(name, async () => {
       const conf: Record<string, string> = { ...UNCHANGED, ...files };
       if (!("config.yaml" in files)) conf["flink-conf.yaml"] ??= flinkConf(server.address);
@@ -178,7 +179,7 @@ Deno.test("start-cluster.sh reports every configuration error, exits with 78 and
   await assertNoZnode(server);
 });
 
-Deno.test("start-cluster.sh accepts masters and workers files with CRLF and tabs", async () => {
+fullTest("start-cluster.sh accepts masters and workers files with CRLF and tabs", async () => {
   const [webuiPort] = freePorts(1);
   await using scripts = await Scripts.create({
     "flink-conf.yaml": flinkConf(`localhost:${freePort()}`).replaceAll("\n", "\r\n"),
@@ -200,7 +201,7 @@ Deno.test("start-cluster.sh accepts masters and workers files with CRLF and tabs
 });
 
 Deno.test("jobmanager.sh start names the port in use, exits with 1 and leaves nothing behind", async (t) => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   using taken = Deno.listen({ hostname: "127.0.0.1", port: freePort() });
   const { port } = taken.addr;
   const range = `high-availability.jobmanager.port: ${port}\njobmanager.bind-host: 127.0.0.1\n`;
@@ -208,7 +209,7 @@ Deno.test("jobmanager.sh start names the port in use, exits with 1 and leaves no
     ["a web UI port", "rest.bind-address: 127.0.0.1\n", port, "Cannot serve the web UI"],
     ["a port range", range, freePort(), `any port of high-availability.jobmanager.port ${port}`],
   ] as const;
-  for (const [name, more, webuiPort, says] of cases) {
+  for (const [name, more, webuiPort, says] of firstOrAll(1, cases)) {
     await t.step(name, async () => {
       await using scripts = await Scripts.create({
         "flink-conf.yaml": flinkConf(server.address, more),
@@ -229,7 +230,7 @@ Deno.test("jobmanager.sh start names the port in use, exits with 1 and leaves no
 });
 
 Deno.test("jobmanager.sh rejects a stop grace period longer than the lease before it starts anything (T18)", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const [webuiPort, rpcPort] = freePorts(2) as [number, number];
   // Both ports are in use, so that a daemon that binds one would exit with another code.
   using _webui = Deno.listen({ hostname: "127.0.0.1", port: webuiPort });
@@ -255,27 +256,30 @@ rest.bind-address: 127.0.0.1
   await assertNoZnode(server);
 });
 
-Deno.test("a cluster without a quorum logs this repeatedly, and stops without leaving anything behind", async () => {
-  const quorum = `localhost:${freePort()}`;
-  await using scripts = await Scripts.create({
-    "flink-conf.yaml": flinkConf(quorum),
-    masters: `localhost:${freePort()}\n`,
-    workers: "localhost\n",
-  });
-  assert.equal((await scripts.run("start-cluster.sh")).code, 0);
-  for (const daemon of ["standalonesession", "taskexecutor"]) {
-    const name = (await scripts.files("log")).find((file) => file.includes(daemon));
-    const received = async () => {
-      const log = await Deno.readTextFile(`${scripts.homeDir}/log/${name}`);
-      return log.match(/ZooKeeper cannot be reached/g)?.length ?? 0;
-    };
-    await until(received, (times) => times >= 2);
-  }
-  const { code, out } = await scripts.run("stop-cluster.sh");
-  assert.equal(code, 0);
-  assert.deepEqual(out.map((line) => line.replace(/\d+/, "N")), [
-    "Stopping taskexecutor daemon (pid: N) on host localhost.",
-    "Stopping standalonesession daemon (pid: N) on host localhost.",
-  ]);
-  assert.deepEqual(await scripts.files("run"), []);
-});
+fullTest(
+  "a cluster without a quorum logs this repeatedly, and stops without leaving anything behind",
+  async () => {
+    const quorum = `localhost:${freePort()}`;
+    await using scripts = await Scripts.create({
+      "flink-conf.yaml": flinkConf(quorum),
+      masters: `localhost:${freePort()}\n`,
+      workers: "localhost\n",
+    });
+    assert.equal((await scripts.run("start-cluster.sh")).code, 0);
+    for (const daemon of ["standalonesession", "taskexecutor"]) {
+      const name = (await scripts.files("log")).find((file) => file.includes(daemon));
+      const received = async () => {
+        const log = await Deno.readTextFile(`${scripts.homeDir}/log/${name}`);
+        return log.match(/ZooKeeper cannot be reached/g)?.length ?? 0;
+      };
+      await until(received, (times) => times >= 2);
+    }
+    const { code, out } = await scripts.run("stop-cluster.sh");
+    assert.equal(code, 0);
+    assert.deepEqual(out.map((line) => line.replace(/\d+/, "N")), [
+      "Stopping taskexecutor daemon (pid: N) on host localhost.",
+      "Stopping standalonesession daemon (pid: N) on host localhost.",
+    ]);
+    assert.deepEqual(await scripts.files("run"), []);
+  },
+);

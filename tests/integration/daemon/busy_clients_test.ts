@@ -6,6 +6,7 @@ import {
   SHORT_SESSION,
   SHORT_SESSION_MS,
 } from "../../support/daemons/local_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const CONNECTIONS = 200;
@@ -32,49 +33,52 @@ async function flood(port: number, request: (index: number) => string): Promise<
   };
 }
 
-Deno.test("a leader that is behind keeps its lease, its command and its workers, and advises a longer interval", async () => {
-  await using cluster = await LocalCluster.create({
-    masterCount: 1,
-    conf: `${SHORT_SESSION}masterd.jobmanager.command: sleep 1000
+fullTest(
+  "a leader that is behind keeps its lease, its command and its workers, and advises a longer interval",
+  async () => {
+    await using cluster = await LocalCluster.create({
+      masterCount: 1,
+      conf: `${SHORT_SESSION}masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.stop-grace: 250 ms
 masterd.zookeeper.tick-time: 500 ms
 heartbeat.interval: 1 s
 heartbeat.timeout: 3 s
 `,
-  });
-  const [port] = cluster.ports;
-  const leader = await cluster.leader();
-  const before = await cluster.untilStatus(port, ({ role }) => role === "leader");
-  const { leaderSessionId } = before.leader!;
-  const registration = (workerId: string) =>
-    JSON.stringify({ workerId, host: "h", pid: 1, leaderSessionId });
-  const isAdvised = async () =>
-    JSON.stringify(await cluster.document(port)).includes("workers-delayed");
-  {
-    await using _workers = await flood(before.node.rpcPort!, (index) => {
-      const body = registration(`w${index}`);
-      return `POST /rpc/v1/workers HTTP/1.1\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
     });
-    const once = { method: "POST", body: registration("unheard") };
-    assert.equal(
-      await cluster.statusOf(before.node.rpcPort!, "/rpc/v1/workers", once),
-      200,
-      "the lease has ended",
-    );
-    // The load lasts for longer than the lease and the timeout of that worker.
-    const after = await cluster.untilStatus(
-      port,
-      ({ workers }) =>
-        !workers.some((one) =>
-          one.workerId === "unheard" && one.millisecondsSinceHeartbeat < SHORT_SESSION_MS
-        ),
-    );
-    assert.equal(after.leader?.leaderSessionId, leaderSessionId, "the lease has ended");
-    assert.equal(after.command?.pid, before.command?.pid);
-    assert.equal(await cluster.statusOf(port, "/leader"), 200);
-    assert.doesNotMatch(leader.text, /worker lost/);
-    await until(isAdvised, Boolean);
-  }
-  await cluster.untilStatus(port, ({ workers }) => workers.length === 0);
-  await until(isAdvised, (is) => !is);
-});
+    const [port] = cluster.ports;
+    const leader = await cluster.leader();
+    const before = await cluster.untilStatus(port, ({ role }) => role === "leader");
+    const { leaderSessionId } = before.leader!;
+    const registration = (workerId: string) =>
+      JSON.stringify({ workerId, host: "h", pid: 1, leaderSessionId });
+    const isAdvised = async () =>
+      JSON.stringify(await cluster.document(port)).includes("workers-delayed");
+    {
+      await using _workers = await flood(before.node.rpcPort!, (index) => {
+        const body = registration(`w${index}`);
+        return `POST /rpc/v1/workers HTTP/1.1\r\ncontent-length: ${body.length}\r\n\r\n${body}`;
+      });
+      const once = { method: "POST", body: registration("unheard") };
+      assert.equal(
+        await cluster.statusOf(before.node.rpcPort!, "/rpc/v1/workers", once),
+        200,
+        "the lease has ended",
+      );
+      // The load lasts for longer than the lease and the timeout of that worker.
+      const after = await cluster.untilStatus(
+        port,
+        ({ workers }) =>
+          !workers.some((one) =>
+            one.workerId === "unheard" && one.millisecondsSinceHeartbeat < SHORT_SESSION_MS
+          ),
+      );
+      assert.equal(after.leader?.leaderSessionId, leaderSessionId, "the lease has ended");
+      assert.equal(after.command?.pid, before.command?.pid);
+      assert.equal(await cluster.statusOf(port, "/leader"), 200);
+      assert.doesNotMatch(leader.text, /worker lost/);
+      await until(isAdvised, Boolean);
+    }
+    await cluster.untilStatus(port, ({ workers }) => workers.length === 0);
+    await until(isAdvised, (is) => !is);
+  },
+);

@@ -21,7 +21,7 @@ import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 const logger = createLogger("test", { write: () => {} });
 
 Deno.test("a release notes a slow and a failed cleanup in the claim, and deletes it and the term only after a success", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using home = await MasterdHome.create({});
   const signal = testTimeout();
   await using zk = await connect(server.address, { signal });

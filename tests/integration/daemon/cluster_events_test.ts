@@ -5,6 +5,7 @@ import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
 import { EventReader } from "../../support/event_reader.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { samples, untilHeartbeats } from "../../support/prometheus_text.ts";
 import { until } from "../../support/until.ts";
 import { workerCluster } from "../../support/daemons/status.ts";
@@ -61,40 +62,49 @@ async function start(conf = CONF) {
   return { cluster, leader, standby, first, second };
 }
 
-Deno.test("the history contains the whole outage if the session of a frozen leader must expire", async () => {
-  const { cluster, leader, second } = await start();
-  await using _ = cluster;
-  leader.signal("SIGSTOP");
-  const { history: [newest] } = await untilDocument(second, ({ history }) => history.length === 2);
-  assert.equal(newest!.cause, "expired");
-  assert.ok(newest!.gapMs! > SHORT_SESSION_MS / 2, String(newest!.gapMs));
-  const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
-  const measuredS = metrics.get("masterd_failover_duration_seconds_sum")!;
-  assert.ok(measuredS * 1000 > SHORT_SESSION_MS / 2, String(measuredS));
-});
+fullTest(
+  "the history contains the whole outage if the session of a frozen leader must expire",
+  async () => {
+    const { cluster, leader, second } = await start();
+    await using _ = cluster;
+    leader.signal("SIGSTOP");
+    const { history: [newest] } = await untilDocument(
+      second,
+      ({ history }) => history.length === 2,
+    );
+    assert.equal(newest!.cause, "expired");
+    assert.ok(newest!.gapMs! > SHORT_SESSION_MS / 2, String(newest!.gapMs));
+    const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
+    const measuredS = metrics.get("masterd_failover_duration_seconds_sum")!;
+    assert.ok(measuredS * 1000 > SHORT_SESSION_MS / 2, String(measuredS));
+  },
+);
 
-Deno.test("the history has a bound, instead of a short gap, after a power failure of all hosts", async () => {
-  await using cluster = await workerCluster({
-    sessionTimeout: `${SHORT_SESSION_MS} ms`,
-    conf: CONF,
-  });
-  const [first, second] = cluster.ports;
-  const leader = await cluster.leader(first);
-  await untilDocument(first, ({ history }) => history.length === 1);
-  leader.signal("SIGSTOP");
-  await cluster.server.kill();
-  const failedAt = Date.now();
-  await leader.kill();
-  await cluster.master(second).waitForLine(BOUND);
-  // The session of the dead leader gets its whole timeout again.
-  await cluster.server.restart();
-  const { history } = await untilDocument(second, ({ history }) => history.length === 2);
-  assert.deepEqual([history[0]!.gapMs, history[1]!.endedAt], [null, null]);
-  const servedAt = Date.parse(history[0]!.publishedAt) - history[0]!.maxGapMs!;
-  assert.ok(servedAt >= Date.parse(history[1]!.publishedAt) && servedAt <= failedAt);
-  const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
-  assert.equal(metrics.get("masterd_failover_duration_seconds_count"), 0);
-});
+fullTest(
+  "the history has a bound, instead of a short gap, after a power failure of all hosts",
+  async () => {
+    await using cluster = await workerCluster({
+      sessionTimeout: `${SHORT_SESSION_MS} ms`,
+      conf: CONF,
+    });
+    const [first, second] = cluster.ports;
+    const leader = await cluster.leader(first);
+    await untilDocument(first, ({ history }) => history.length === 1);
+    leader.signal("SIGSTOP");
+    await cluster.server.kill();
+    const failedAt = Date.now();
+    await leader.kill();
+    await cluster.master(second).waitForLine(BOUND);
+    // The session of the dead leader gets its whole timeout again.
+    await cluster.server.restart();
+    const { history } = await untilDocument(second, ({ history }) => history.length === 2);
+    assert.deepEqual([history[0]!.gapMs, history[1]!.endedAt], [null, null]);
+    const servedAt = Date.parse(history[0]!.publishedAt) - history[0]!.maxGapMs!;
+    assert.ok(servedAt >= Date.parse(history[1]!.publishedAt) && servedAt <= failedAt);
+    const metrics = samples(await (await fetch(`http://localhost:${second}/metrics`)).text());
+    assert.equal(metrics.get("masterd_failover_duration_seconds_count"), 0);
+  },
+);
 
 Deno.test("an event stream of a standby reports a failover: first the leader, then the cluster", async () => {
   const startedAt = performance.now();
@@ -157,7 +167,7 @@ Deno.test("an event stream of a standby reports a failover: first the leader, th
   assert.equal(await stream.ended(), undefined);
 });
 
-Deno.test("the history records expired sessions and failed commands as causes", async () => {
+fullTest("the history records expired sessions and failed commands as causes", async () => {
   const { cluster, first, second } = await start(`${CONF}masterd.jobmanager.stop-grace: 100 ms
 masterd.jobmanager.command: ["sh", "-c", "while [ ! -e fails ]; do sleep 0.05; done; rm fails; exit 1"]
 masterd.jobmanager.restart-attempts: 1
@@ -176,7 +186,7 @@ masterd.jobmanager.cool-down: 1 h
   assert.deepEqual(causes(document), ["command failed", "expired", "first"]);
 });
 
-Deno.test("an unreadable history is replaced, and one of another version is kept", async () => {
+fullTest("an unreadable history is replaced, and one of another version is kept", async () => {
   await using cluster = await workerCluster({ conf: CONF });
   const [first, second] = cluster.ports;
   await using zk: ZooKeeper = await connect(cluster.server.address, { signal });

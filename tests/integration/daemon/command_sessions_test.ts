@@ -9,7 +9,7 @@ import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
 Deno.test("the ZooKeeper sessions of a leader's command are closed when it is dead, in every case", async () => {
   // The program's sessions would last for ten minutes.
-  await using server = await ZooKeeperServer.start({ maxSessionTimeoutMs: 600_000 });
+  await using server = await ZooKeeperServer.startQuick({ maxSessionTimeoutMs: 600_000 });
   await using zk = await connect(server.address, { signal: testTimeout() });
   const [port] = freePorts(1) as [number];
   const command = JSON.stringify([...EPHEMERAL_PROGRAM, "{zookeeper}", "/held", "/also"]);

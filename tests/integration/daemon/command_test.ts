@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
+import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
@@ -97,16 +98,19 @@ Deno.test("a leader is published only when its command is ready", async () => {
   assert.equal((await leader()).status, 200);
 });
 
-Deno.test("a command that is not ready in time is reported with the result of the last complete check", async () => {
-  await using home = await commandHome(
-    RUNS_ON,
-    `masterd.jobmanager.ready: "exec: sh -c 'mkdir checked && exit 7; sleep 100'"
+fullTest(
+  "a command that is not ready in time is reported with the result of the last complete check",
+  async () => {
+    await using home = await commandHome(
+      RUNS_ON,
+      `masterd.jobmanager.ready: "exec: sh -c 'mkdir checked && exit 7; sleep 100'"
 masterd.jobmanager.ready-timeout: 2 s\n`,
-  );
-  const master = home.start("jobmanager");
-  await says(master, "gave up running");
-  assert.match(master.text, /not ready in time.*Its exit code is 7/);
-});
+    );
+    const master = home.start("jobmanager");
+    await says(master, "gave up running");
+    assert.match(master.text, /not ready in time.*Its exit code is 7/);
+  },
+);
 
 Deno.test("a process that had the port before the start does not make the command ready", async () => {
   using old = Deno.listen({ hostname: "127.0.0.1", port: 0 });
@@ -154,7 +158,7 @@ const GIVING_UP: [what: string, script: string, conf: string, reason: RegExp][] 
   ],
 ];
 
-for (const [what, script, conf, reason] of GIVING_UP) {
+for (const [what, script, conf, reason] of firstOrAll(2, GIVING_UP)) {
   Deno.test(`a master whose command ${what} hands leadership to another master (T12, T28)`, async () => {
     await using home = await commandHome(script, conf);
     const master = home.start("jobmanager");
@@ -188,7 +192,7 @@ Deno.test("a master without high availability keeps restarting its command", asy
   assert.doesNotMatch(master.text, /gave leadership/);
 });
 
-Deno.test("a command that does not exist is reported, and another master leads", async () => {
+fullTest("a command that does not exist is reported, and another master leads", async () => {
   await using home = await commandHome("");
   const absent = "-Dmasterd.jobmanager.command=/nowhere/program --flag";
   const master = home.start("jobmanager", absent);
@@ -258,7 +262,7 @@ const ON_CHANGE: [mode: string, pattern: RegExp][] = [
   ["signal", /start worker .*\n(.*\n)*reload\n/],
 ];
 
-for (const [mode, pattern] of ON_CHANGE) {
+for (const [mode, pattern] of firstOrAll(1, ON_CHANGE)) {
   Deno.test(`a worker's command learns of a new leader: ${mode}`, async () => {
     await using home = await workerHome(mode);
     const first = home.start("jobmanager");
@@ -271,16 +275,19 @@ for (const [mode, pattern] of ON_CHANGE) {
   });
 }
 
-Deno.test("a worker's command keeps running under a new leader if configured to ignore it", async () => {
-  await using home = await workerHome("none");
-  const first = home.start("jobmanager");
-  const worker = home.start("taskmanager");
-  const pid = await pidOf(home);
-  await first.kill();
-  home.start("jobmanager");
-  await says(worker, "the leader changed");
-  assert.equal((await output(home)).match(/start worker/g)?.length, 1);
-  assert.ok(isAlive(pid));
-  assert.equal((await worker.stop()).code, 0);
-  assert.ok(!isAlive(pid));
-});
+fullTest(
+  "a worker's command keeps running under a new leader if configured to ignore it",
+  async () => {
+    await using home = await workerHome("none");
+    const first = home.start("jobmanager");
+    const worker = home.start("taskmanager");
+    const pid = await pidOf(home);
+    await first.kill();
+    home.start("jobmanager");
+    await says(worker, "the leader changed");
+    assert.equal((await output(home)).match(/start worker/g)?.length, 1);
+    assert.ok(isAlive(pid));
+    assert.equal((await worker.stop()).code, 0);
+    assert.ok(!isAlive(pid));
+  },
+);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
@@ -69,37 +70,40 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
   });
 });
 
-Deno.test("a maintenance leaves a starting leader alone if the standby has just failed", async () => {
-  await using running = await cluster({ readyTimeout: "1 h" });
-  const { masters: [a, b], bothQueued } = running;
-  await b.configure(`masterd.jobmanager.command: "false"
+fullTest(
+  "a maintenance leaves a starting leader alone if the standby has just failed",
+  async () => {
+    await using running = await cluster({ readyTimeout: "1 h" });
+    const { masters: [a, b], bothQueued } = running;
+    await b.configure(`masterd.jobmanager.command: "false"
 masterd.jobmanager.restart-delay: 20 ms
 masterd.jobmanager.restart-delay-max: 200 ms
 masterd.jobmanager.cool-down: 1 h
 masterd.jobmanager.ready: "exec: false"`);
-  await sicken(a);
-  b.start();
-  await b.says(KEEPING);
-  a.start();
-  await b.says("gave up leadership");
-  const { node } = await until(() => a.status(), ({ command }) => command?.kind === "running");
-  await bothQueued();
-  const enter = (...options: string[]) =>
-    a.home.run("maintenance", "on", `${node.host}:${node.webuiPort}`, ...options);
-  const { code, text } = await enter("--timeout", "10");
-  assert.equal(code, 1, text);
-  assert.match(
-    text,
-    /waiting for the start on .*Maintenance of .* is refused: .* gave up leadership/s,
-  );
-  assert.doesNotMatch(text, /switching over/);
-  await heal(a);
-  await a.becomes("leader");
-  assert.equal((await enter()).code, 1);
-  assert.equal((await b.status()).command?.kind, "cooling-down");
-});
+    await sicken(a);
+    b.start();
+    await b.says(KEEPING);
+    a.start();
+    await b.says("gave up leadership");
+    const { node } = await until(() => a.status(), ({ command }) => command?.kind === "running");
+    await bothQueued();
+    const enter = (...options: string[]) =>
+      a.home.run("maintenance", "on", `${node.host}:${node.webuiPort}`, ...options);
+    const { code, text } = await enter("--timeout", "10");
+    assert.equal(code, 1, text);
+    assert.match(
+      text,
+      /waiting for the start on .*Maintenance of .* is refused: .* gave up leadership/s,
+    );
+    assert.doesNotMatch(text, /switching over/);
+    await heal(a);
+    await a.becomes("leader");
+    assert.equal((await enter()).code, 1);
+    assert.equal((await b.status()).command?.kind, "cooling-down");
+  },
+);
 
-Deno.test("an operator sees a master whose start hangs, and can leave it", async () => {
+fullTest("an operator sees a master whose start hangs, and can leave it", async () => {
   await using running = await cluster({ readyTimeout: "1 h" });
   const { masters: [a, b], bothQueued } = running;
   const elected = () =>

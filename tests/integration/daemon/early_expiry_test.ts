@@ -9,6 +9,7 @@ import { electionLayout } from "../../../src/election/layout.ts";
 import { clusterConf, MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { mastersFile } from "../../support/daemons/local_cluster.ts";
 import { TestMaster } from "../../support/daemons/two_masters.ts";
+import { fullTest, shortOrFull } from "../../support/full_run.ts";
 import { freePorts } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
@@ -17,6 +18,8 @@ import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
 import { QUICK_JVM, type ZooKeeperServer } from "../../support/zookeeper_server.ts";
+
+const fullApacheTest = shortOrFull(fullTest, apacheTest);
 
 const SESSION_MS = 10_000;
 const LAYOUT = electionLayout("/flink/cluster_one");
@@ -172,7 +175,7 @@ apacheTest("after an early expiry, the standby waits for the leader's hook", asy
   await assertOrderlyTakeover(cluster);
 });
 
-apacheTest("after an early expiry, the standby waits for a frozen leader's guard", async () => {
+fullApacheTest("after an early expiry, the standby waits for a frozen leader's guard", async () => {
   await using cluster = await startCluster();
   const { leader } = cluster;
   await using shorter = await connect(leader.link.address, {

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import { MemberFile } from "../../../src/election/failsafe/member_store.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
@@ -52,7 +53,7 @@ Deno.test("in failsafe mode, the same command outlasts ZooKeeper and the leader'
   assert.equal((await (await stateClient(cluster, second)).get("entry")).text, "after");
 });
 
-Deno.test("a switchover waits for the promise that its target gave before a restart", async () => {
+fullTest("a switchover waits for the promise that its target gave before a restart", async () => {
   await using cluster = await stateCluster(CONF, { "conf/workers": "" });
   const { home, ports: [first, second] } = cluster;
   await cluster.leader(first);

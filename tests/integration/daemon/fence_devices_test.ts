@@ -55,7 +55,7 @@ Deno.test("masters find the device of a new master without a reload, and tell ea
 });
 
 Deno.test("the list of power-offs keeps concurrent entries, and is missing for another login", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const signal = testTimeout();
   const authentications = [digestAuthentication("bob", "secret")];
   await using owner = await connect(server.address, { authentications, signal });

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
 import { readAcl, setAcl } from "../../support/file_attributes.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const CONF = `masterd.jobmanager.command: sleep 600
@@ -17,7 +18,7 @@ function setAccounts(host: FilesHost, accounts: Record<string, number>): Promise
     { cat /etc/group; printf '%s:\\n' ${words}; } >group`);
 }
 
-Deno.test("a renewed certificate keeps its link in a switchover", async () => {
+fullTest("a renewed certificate keeps its link in a switchover", async () => {
   await using cluster = await filesCluster(() => CONF);
   const { a, b } = cluster;
   await a.sh(`mkdir -p data/archive data/live; echo first >data/archive/1

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { rankOf } from "../../../src/election/latch_order.ts";
 import { SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
+import { fullStep, fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { filesCluster } from "../../support/daemons/files_cluster.ts";
 import { stateClient, stateCluster } from "../../support/daemons/state_api.ts";
@@ -119,7 +120,7 @@ Deno.test("newer files are not replaced without the operator's decision", async 
     },
   );
 
-  await t.step("maintenance is refused while saves fail, unless it is forced", async () => {
+  await fullStep(t, "maintenance is refused while saves fail, unless it is forced", async () => {
     await b.start("standby");
     await a.sh("truncate -s 17M data/log");
     await a.until(({ state }) => state?.lastError);
@@ -132,7 +133,7 @@ Deno.test("newer files are not replaced without the operator's decision", async 
     assert.equal(await b.sh("cat data/*"), "old");
   });
 
-  await t.step("a master leads after a forced maintenance without a switchover", async () => {
+  await fullStep(t, "a master leads after a forced maintenance without a switchover", async () => {
     await a.stop();
     await a.cli(`maintenance off localhost:${a.port}`);
     await b.sh("truncate -s 17M data/log");
@@ -154,7 +155,7 @@ Deno.test("a leader keeps its files after an outage of ZooKeeper", async () => {
   assert.equal(await a.sh("cat data/jobs"), "unsaved");
 });
 
-Deno.test("a standby waits for a leader that was stopped in failsafe mode", async () => {
+fullTest("a standby waits for a leader that was stopped in failsafe mode", async () => {
   await using cluster = await filesCluster(() =>
     `${CONF}\n${SHORT_SESSION}\nmasterd.failsafe: true`
   );

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 /** Like a database, it changes its files before the first save. */
@@ -78,7 +79,7 @@ Deno.test("a master without files leaves the first start to the one that has the
   assert.doesNotMatch(a.process!.text, /files restored/);
 });
 
-Deno.test("the same files cause no finding, although the program changes them at once", async () => {
+fullTest("the same files cause no finding, although the program changes them at once", async () => {
   await using hosts = await hostsWith("real\\n", "real\\n");
   const { a, b } = hosts;
   await a.start("leader");
@@ -87,7 +88,7 @@ Deno.test("the same files cause no finding, although the program changes them at
   await assertReplaces(b, "real");
 });
 
-Deno.test("--wait ends if a late host has other files", async () => {
+fullTest("--wait ends if a late host has other files", async () => {
   await using hosts = await hostsWith("real\\n", "package");
   const { a, b } = hosts;
   await a.start("leader");

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { PastLeadership } from "../../../src/api/cluster_document.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const SETTINGS = `masterd.jobmanager.command: sleep 600
@@ -37,25 +38,32 @@ Deno.test("history shows a crash of the command and a cancelled move within one 
   ]]);
 });
 
-Deno.test("history dates a stop for the lease from the last heartbeat, if the leader keeps its session", async () => {
-  await using cluster = await twoMasters({ sessionTimeout: "20 s" });
-  const { masters: [a] } = cluster;
-  await a.configure("masterd.jobmanager.command: sleep 600");
-  a.start([], "-D", "masterd.jobmanager.stop-grace=14 s");
-  await a.becomes("leader");
-  await a.link.setMode("drop");
-  const cutAt = Date.now();
-  await a.says("cause=deadline");
-  await a.link.setMode("pass");
-  const [leadership] = await until(
-    async (): Promise<PastLeadership[]> => JSON.parse((await a.home.run("history", "--json")).text),
-    ([newest]) => newest!.outages!.length > 0,
-  );
-  const { cause, from } = leadership!.outages!.at(-1)!;
-  const [fromMs, stopMs] = [Date.parse(from) - cutAt, a.timeOf("cause=deadline") - cutAt];
-  assert.equal(cause, "zookeeper unavailable");
-  assert.ok(fromMs < stopMs / 2, `listed from ${fromMs} ms, stopped at ${stopMs} ms after the cut`);
-});
+fullTest(
+  "history dates a stop for the lease from the last heartbeat, if the leader keeps its session",
+  async () => {
+    await using cluster = await twoMasters({ sessionTimeout: "20 s" });
+    const { masters: [a] } = cluster;
+    await a.configure("masterd.jobmanager.command: sleep 600");
+    a.start([], "-D", "masterd.jobmanager.stop-grace=14 s");
+    await a.becomes("leader");
+    await a.link.setMode("drop");
+    const cutAt = Date.now();
+    await a.says("cause=deadline");
+    await a.link.setMode("pass");
+    const [leadership] = await until(
+      async (): Promise<PastLeadership[]> =>
+        JSON.parse((await a.home.run("history", "--json")).text),
+      ([newest]) => newest!.outages!.length > 0,
+    );
+    const { cause, from } = leadership!.outages!.at(-1)!;
+    const [fromMs, stopMs] = [Date.parse(from) - cutAt, a.timeOf("cause=deadline") - cutAt];
+    assert.equal(cause, "zookeeper unavailable");
+    assert.ok(
+      fromMs < stopMs / 2,
+      `listed from ${fromMs} ms, stopped at ${stopMs} ms after the cut`,
+    );
+  },
+);
 
 /** Cuts a leader in failsafe mode off from ZooKeeper. Returns its end in the history and in its log, from the cut. */
 async function replaceInFailsafeMode(
@@ -95,37 +103,40 @@ async function replaceInFailsafeMode(
 
 for (const failsCommand of [false, true]) {
   const command = failsCommand ? "a failing command" : "a running command";
-  Deno.test(`history ends a leadership in failsafe mode with its service: ${command}`, async () => {
+  fullTest(`history ends a leadership in failsafe mode with its service: ${command}`, async () => {
     const { listedMs, servedMs } = await replaceInFailsafeMode({ failsCommand });
     // Half of the session timeout. The leadership outlasts the cut by almost two.
     assert.ok(Math.abs(listedMs - servedMs) < 4000, `${listedMs} ms listed, ${servedMs} ms served`);
   });
 }
 
-Deno.test("history has one row for a partition, and a trace of the hook that has failed in it", async () => {
-  await using cluster = await twoMasters(EXPIRING);
-  const { masters: [a, b] } = cluster;
-  for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
-    await master.configure(SETTINGS);
-    master.start();
-    await master.becomes(role);
-  }
-  const shows = (pattern: RegExp) =>
-    until(async () => (await b.home.run("history")).text, (text) => pattern.test(text));
-  await shows(/first/);
-  await Deno.writeTextFile(`${a.home.homeDir}/busy`, "");
-  await a.link.setMode("drop");
-  await until(() => b.status(), ({ awaitedClaim }) => awaitedClaim?.for === "cleanup");
-  await b.home.run("program", "start", "--force");
-  await shows(/warning: replaced without proof that its after-stop hook had succeeded/);
-  await a.link.setMode("pass");
-  const text = await shows(/warning: its after-stop hook had failed/);
-  await Deno.remove(`${a.home.homeDir}/busy`);
-  assert.match(text.split("\n")[1]!, / \d+ ms /);
-  assert.doesNotMatch(text, new RegExp(`^localhost:${a.port} .*\\n +outage .* - `, "m"));
-});
+fullTest(
+  "history has one row for a partition, and a trace of the hook that has failed in it",
+  async () => {
+    await using cluster = await twoMasters(EXPIRING);
+    const { masters: [a, b] } = cluster;
+    for (const [master, role] of [[a, "leader"], [b, "standby"]] as const) {
+      await master.configure(SETTINGS);
+      master.start();
+      await master.becomes(role);
+    }
+    const shows = (pattern: RegExp) =>
+      until(async () => (await b.home.run("history")).text, (text) => pattern.test(text));
+    await shows(/first/);
+    await Deno.writeTextFile(`${a.home.homeDir}/busy`, "");
+    await a.link.setMode("drop");
+    await until(() => b.status(), ({ awaitedClaim }) => awaitedClaim?.for === "cleanup");
+    await b.home.run("program", "start", "--force");
+    await shows(/warning: replaced without proof that its after-stop hook had succeeded/);
+    await a.link.setMode("pass");
+    const text = await shows(/warning: its after-stop hook had failed/);
+    await Deno.remove(`${a.home.homeDir}/busy`);
+    assert.match(text.split("\n")[1]!, / \d+ ms /);
+    assert.doesNotMatch(text, new RegExp(`^localhost:${a.port} .*\\n +outage .* - `, "m"));
+  },
+);
 
-Deno.test("history lists one outage if the program stays stopped during a switchover", async () => {
+fullTest("history lists one outage if the program stays stopped during a switchover", async () => {
   await using cluster = await twoMasters({ sessionTimeout: "60 s" });
   const { masters: [a, b], bothQueued } = cluster;
   for (const master of [a, b]) await master.configure(SETTINGS);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
 
@@ -61,7 +62,7 @@ Deno.test("after-stop runs before the next master starts, however the command en
   await expect("after1");
 });
 
-Deno.test("hooks need no command", async () => {
+fullTest("hooks need no command", async () => {
   await using cluster = await clusterWithHooks({ hasCommand: false });
   const { masters: [a, b], expect, bothQueued } = cluster;
   a.start();
@@ -131,23 +132,26 @@ Deno.test("the next leader starts only when the failed hook of a crashed master 
   await until(() => b.home.run("status"), ({ code }) => code === 0);
 });
 
-Deno.test("the slow hook of a frozen master holds the next leader back only until it succeeds", async () => {
-  await using cluster = await clusterWithHooks();
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start([], "-D", "masterd.jobmanager.after-stop=sleep 1");
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  a.process.signal("SIGSTOP");
-  await expect("before1 run1");
-});
+fullTest(
+  "the slow hook of a frozen master holds the next leader back only until it succeeds",
+  async () => {
+    await using cluster = await clusterWithHooks();
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start([], "-D", "masterd.jobmanager.after-stop=sleep 1");
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    a.process.signal("SIGSTOP");
+    await expect("before1 run1");
+  },
+);
 
 const HOT = {
   settings: "masterd.jobmanager.standby: hot",
   wait: 'while read -r line && [ -n "$line" ]; do export "$line"; done; ',
 };
 
-for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
+for (const [kind, options] of firstOrAll(1, Object.entries({ cold: {}, hot: HOT }))) {
   Deno.test(`a planned move to a ${kind} standby waits for after-stop, or restarts the command`, async () => {
     await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
     const { masters: [a, b], expect, bothQueued, zk } = cluster;
@@ -182,79 +186,88 @@ for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
   });
 }
 
-Deno.test("a planned move fails at its timeout, and a restart that fails moves only after the hook", async () => {
-  await using cluster = await clusterWithHooks({
-    settings: "masterd.jobmanager.restart-attempts: 1",
-  });
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start();
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  for (const hook of ["before", "after"]) {
-    await Deno.writeTextFile(`${a.home.homeDir}/${hook}-fails`, "");
-  }
-  // On a slow machine, the time can be over before the leader has seen the request.
-  const { code } = await until(
-    () => a.home.run("switchover", "--timeout", "5"),
-    ({ text }) => /has cancelled the switchover.*after-stop hook failed/.test(text),
-  );
-  assert.equal(code, 75);
-  await a.says(KEEPS);
-  const critical = new RegExp(
-    `critical: .*localhost:${a.port} keeps leadership.*--force.*second mount`,
-  );
-  await until(() => a.home.run("status"), ({ text }) => critical.test(text));
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-  await expect("after0 before1 run1");
-});
+fullTest(
+  "a planned move fails at its timeout, and a restart that fails moves only after the hook",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      settings: "masterd.jobmanager.restart-attempts: 1",
+    });
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    for (const hook of ["before", "after"]) {
+      await Deno.writeTextFile(`${a.home.homeDir}/${hook}-fails`, "");
+    }
+    // On a slow machine, the time can be over before the leader has seen the request.
+    const { code } = await until(
+      () => a.home.run("switchover", "--timeout", "5"),
+      ({ text }) => /has cancelled the switchover.*after-stop hook failed/.test(text),
+    );
+    assert.equal(code, 75);
+    await a.says(KEEPS);
+    const critical = new RegExp(
+      `critical: .*localhost:${a.port} keeps leadership.*--force.*second mount`,
+    );
+    await until(() => a.home.run("status"), ({ text }) => critical.test(text));
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    await expect("after0 before1 run1");
+  },
+);
 
-Deno.test("after failed health checks, a failed hook allows neither a restart nor an unforced move", async () => {
-  await using cluster = await clusterWithHooks({
-    settings:
-      'masterd.jobmanager.ready: "exec: test ! -e after-fails"\nmasterd.jobmanager.health-interval: 1 s',
-    sessionTimeout: "20 s",
-  });
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start();
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  await a.becomes("leader");
-  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  await a.says("the previous one may be alive");
-  await until(
-    () => a.home.run("switchover", "--timeout", "5"),
-    ({ text }) => text.includes("has cancelled the switchover"),
-  );
-  await a.home.run("switchover", "--force");
-  await a.home.run("program", "start", "--force");
-  await expect("before1 run1");
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-});
+fullTest(
+  "after failed health checks, a failed hook allows neither a restart nor an unforced move",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      settings:
+        'masterd.jobmanager.ready: "exec: test ! -e after-fails"\nmasterd.jobmanager.health-interval: 1 s',
+      sessionTimeout: "20 s",
+    });
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    await a.becomes("leader");
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    await a.says("the previous one may be alive");
+    await until(
+      () => a.home.run("switchover", "--timeout", "5"),
+      ({ text }) => text.includes("has cancelled the switchover"),
+    );
+    await a.home.run("switchover", "--force");
+    await a.home.run("program", "start", "--force");
+    await expect("before1 run1");
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+  },
+);
 
-Deno.test("a leader that fails its host check restarts its command until after-stop succeeds", async () => {
-  await using cluster = await clusterWithHooks({
-    settings: 'masterd.jobmanager.check: "exec: test ! -e unfit"',
-    sessionTimeout: "60 s",
-  });
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start();
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  for (const name of ["after-fails", "unfit"]) {
-    await Deno.writeTextFile(`${a.home.homeDir}/${name}`, "");
-  }
-  await a.says("keeping leadership to prevent a second mount");
-  const notes = () => Deno.readTextFile(`${cluster.shared}/notes`);
-  await until(notes, (text) => text.includes("run0"));
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-  assert.match(
-    await until(notes, (text) => text.includes("run1")),
-    /^(\w+0\n)+after0\nbefore1\nrun1\n$/,
-  );
-});
+fullTest(
+  "a leader that fails its host check restarts its command until after-stop succeeds",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      settings: 'masterd.jobmanager.check: "exec: test ! -e unfit"',
+      sessionTimeout: "60 s",
+    });
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    for (const name of ["after-fails", "unfit"]) {
+      await Deno.writeTextFile(`${a.home.homeDir}/${name}`, "");
+    }
+    await a.says("keeping leadership to prevent a second mount");
+    const notes = () => Deno.readTextFile(`${cluster.shared}/notes`);
+    await until(notes, (text) => text.includes("run0"));
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    assert.match(
+      await until(notes, (text) => text.includes("run1")),
+      /^(\w+0\n)+after0\nbefore1\nrun1\n$/,
+    );
+  },
+);
 
 Deno.test("a command does not start if before-start fails, which after-stop undoes", async () => {
   await using cluster = await clusterWithHooks({
@@ -281,33 +294,36 @@ Deno.test("a hot standby gets its hooks with its activation", async () => {
 });
 
 for (const [kind, options] of Object.entries({ cold: {}, hot: HOT })) {
-  Deno.test(`each restart of a ${kind} command keeps what after-stop could not release`, async () => {
-    await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
-    const { masters: [a, b], expect } = cluster;
-    a.start();
-    await expect("before0 run0");
-    b.start();
-    await b.becomes("standby");
-    const { leader, command } = await a.becomes("leader");
-    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-    assert.ok(command?.kind === "running");
-    Deno.kill(Number(command.pid), "SIGKILL");
-    await expect("before0 run0");
-    assert.equal((await a.home.run("program", "restart")).code, 0);
-    await expect("before0 run0");
-    assert.match((await a.home.run("program", "stop")).text, /after-stop hook failed/);
-    assert.equal((await a.home.run("program", "start")).code, 0);
-    await expect("before0 run0");
-    const status = await a.status();
-    assert.equal(status.leader!.epoch, leader!.epoch);
-    assert.match(String(status.command!.kept), /after-stop hook failed/);
-    assert.equal(status.command!.unfinished, undefined);
+  fullTest(
+    `each restart of a ${kind} command keeps what after-stop could not release`,
+    async () => {
+      await using cluster = await clusterWithHooks({ ...options, sessionTimeout: "60 s" });
+      const { masters: [a, b], expect } = cluster;
+      a.start();
+      await expect("before0 run0");
+      b.start();
+      await b.becomes("standby");
+      const { leader, command } = await a.becomes("leader");
+      await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+      assert.ok(command?.kind === "running");
+      Deno.kill(Number(command.pid), "SIGKILL");
+      await expect("before0 run0");
+      assert.equal((await a.home.run("program", "restart")).code, 0);
+      await expect("before0 run0");
+      assert.match((await a.home.run("program", "stop")).text, /after-stop hook failed/);
+      assert.equal((await a.home.run("program", "start")).code, 0);
+      await expect("before0 run0");
+      const status = await a.status();
+      assert.equal(status.leader!.epoch, leader!.epoch);
+      assert.match(String(status.command!.kept), /after-stop hook failed/);
+      assert.equal(status.command!.unfinished, undefined);
 
-    await Deno.remove(`${a.home.homeDir}/after-fails`);
-    await a.home.run("program", "restart");
-    await expect("after0 before0 run0");
-    assert.equal((await a.status()).command!.kept, undefined);
-  });
+      await Deno.remove(`${a.home.homeDir}/after-fails`);
+      await a.home.run("program", "restart");
+      await expect("after0 before0 run0");
+      assert.equal((await a.status()).command!.kept, undefined);
+    },
+  );
 }
 
 for (
@@ -316,7 +332,7 @@ for (
     "the hook times out": ["after-stop=sleep 1000", "after-stop-timeout=100 ms"],
   })
 ) {
-  Deno.test(`a command is not restarted after a failed after-stop hook if ${why}`, async () => {
+  fullTest(`a command is not restarted after a failed after-stop hook if ${why}`, async () => {
     await using cluster = await clusterWithHooks({
       settings: "masterd.jobmanager.restart-attempts: 2",
     });
@@ -329,46 +345,52 @@ for (
   });
 }
 
-Deno.test("a cancelled move keeps leadership although the health check finds the busy mount", async () => {
-  await using cluster = await clusterWithHooks({
-    hasCommand: false,
-    settings: 'masterd.jobmanager.ready: "exec: true"',
-    sessionTimeout: "60 s",
-  });
-  const { masters: [a, b], expect } = cluster;
-  a.start();
-  await expect("before0");
-  b.start();
-  await b.becomes("standby");
-  const { leader } = await a.becomes("leader");
-  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  assert.match((await a.home.run("switchover")).text, /after-stop hook failed/);
-  await expect("before0");
-  const status = await until(() => a.status(), ({ command }) => command?.kept !== undefined);
-  assert.equal(status.leader!.epoch, leader!.epoch);
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-});
+fullTest(
+  "a cancelled move keeps leadership although the health check finds the busy mount",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      hasCommand: false,
+      settings: 'masterd.jobmanager.ready: "exec: true"',
+      sessionTimeout: "60 s",
+    });
+    const { masters: [a, b], expect } = cluster;
+    a.start();
+    await expect("before0");
+    b.start();
+    await b.becomes("standby");
+    const { leader } = await a.becomes("leader");
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    assert.match((await a.home.run("switchover")).text, /after-stop hook failed/);
+    await expect("before0");
+    const status = await until(() => a.status(), ({ command }) => command?.kept !== undefined);
+    assert.equal(status.leader!.epoch, leader!.epoch);
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+  },
+);
 
-Deno.test("a move that an unpublished master cancels at the timeout does not wait for a leader", async () => {
-  await using cluster = await clusterWithHooks({
-    settings: 'masterd.jobmanager.ready: "exec: false"\nmasterd.jobmanager.ready-timeout: 10 min',
-    sessionTimeout: "60 s",
-  });
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start();
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  const { code } = await until(
-    () => a.home.run("switchover", "--timeout", "5"),
-    ({ text }) => text.includes("has cancelled the switchover"),
-  );
-  assert.equal(code, 75);
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-});
+fullTest(
+  "a move that an unpublished master cancels at the timeout does not wait for a leader",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      settings: 'masterd.jobmanager.ready: "exec: false"\nmasterd.jobmanager.ready-timeout: 10 min',
+      sessionTimeout: "60 s",
+    });
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    const { code } = await until(
+      () => a.home.run("switchover", "--timeout", "5"),
+      ({ text }) => text.includes("has cancelled the switchover"),
+    );
+    assert.equal(code, 75);
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+  },
+);
 
-Deno.test("a forced leader keeps what after-stop could not release when it is elected", async () => {
+fullTest("a forced leader keeps what after-stop could not release when it is elected", async () => {
   await using cluster = await clusterWithHooks();
   const { masters: [a], expect } = cluster;
   await a.link.setMode("refuse");
@@ -398,34 +420,37 @@ Deno.test("a hook that is due survives each stop of the daemon, until it succeed
   await expect("after0 before0 run0");
 });
 
-Deno.test("a failback that after-stop prevents is cancelled, and waits for an operator", async () => {
-  await using cluster = await clusterWithHooks({
-    settings: "high-availability.failback-delay: 1 s",
-    sessionTimeout: "60 s",
-  });
-  const { masters: [a, b], expect } = cluster;
-  for (const { home } of [a, b]) {
-    await Deno.writeTextFile(
-      `${home.homeDir}/conf/masters`,
-      `localhost:${a.port}\nlocalhost:${b.port} priority=1\n`,
-    );
-  }
-  a.start();
-  await expect("before0 run0");
-  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  b.start();
-  await expect("before0 run0");
-  const downMs = a.timeOf("cancelling the switchover") - a.timeOf("command ended");
-  assert.ok(downMs > 9900, `${downMs} ms`);
-  await until(() => a.status(), ({ failback }) => failback?.inMs === null);
-  assert.equal(a.process.text.match(/stopping the command for a switchover/g)!.length, 1);
+fullTest(
+  "a failback that after-stop prevents is cancelled, and waits for an operator",
+  async () => {
+    await using cluster = await clusterWithHooks({
+      settings: "high-availability.failback-delay: 1 s",
+      sessionTimeout: "60 s",
+    });
+    const { masters: [a, b], expect } = cluster;
+    for (const { home } of [a, b]) {
+      await Deno.writeTextFile(
+        `${home.homeDir}/conf/masters`,
+        `localhost:${a.port}\nlocalhost:${b.port} priority=1\n`,
+      );
+    }
+    a.start();
+    await expect("before0 run0");
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    b.start();
+    await expect("before0 run0");
+    const downMs = a.timeOf("cancelling the switchover") - a.timeOf("command ended");
+    assert.ok(downMs > 9900, `${downMs} ms`);
+    await until(() => a.status(), ({ failback }) => failback?.inMs === null);
+    assert.equal(a.process.text.match(/stopping the command for a switchover/g)!.length, 1);
 
-  const operator = a.home.startBy([], "switchover", "--timeout", "300");
-  const failures = () => a.process.text.match(/hook failed hook=/g)!.length;
-  const before = failures();
-  // The hook is repeated once per second.
-  await until(failures, (count) => count > before + 13);
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-  await expect("after0 before1 run1");
-  await operator.waitForLine("switched over");
-});
+    const operator = a.home.startBy([], "switchover", "--timeout", "300");
+    const failures = () => a.process.text.match(/hook failed hook=/g)!.length;
+    const before = failures();
+    // The hook is repeated once per second.
+    await until(failures, (count) => count > before + 13);
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    await expect("after0 before1 run1");
+    await operator.waitForLine("switched over");
+  },
+);

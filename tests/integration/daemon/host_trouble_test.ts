@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import type { Finding } from "../../../src/diagnosis/rules/finding.ts";
+import { shortOrFull } from "../../support/full_run.ts";
 import { freePorts } from "../../support/ports.ts";
 import { TestProcess } from "../../support/process.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
@@ -91,13 +92,18 @@ const FAULTS: readonly Fault[] = [
   })),
 ];
 
+/** One of each kind that can be undone. Each fault lasts for a whole session. */
+const BASIC_FAULTS = FAULTS.filter(({ name }) =>
+  ["the log directory is full", "the run directory hangs", "the name service hangs"].includes(name)
+);
+
 Deno.test({
   name:
     "trouble on the hosts of leader and standby does not disturb the command, and doctor names it (needs root)",
   ignore: !canBeSick,
 }, async (test) => {
   await using stack = new AsyncDisposableStack();
-  const server = stack.use(await ZooKeeperServer.start());
+  const server = stack.use(await ZooKeeperServer.startQuick());
   const proxy = stack.use(TcpProxy.start({ target: server.address }));
   const names = freePorts(2).map((port, index) => `127.0.0.${11 + index}:${port}`);
   const files = (quorum: string) => ({
@@ -132,7 +138,7 @@ Deno.test({
   const starts = await leader.host.shell("cat starts");
   const session = (await status(standby.name)).connection;
 
-  for (const { name, begin, end, cause } of FAULTS) {
+  for (const { name, begin, end, cause } of shortOrFull(BASIC_FAULTS, FAULTS)) {
     await test.step(name, async () => {
       const before = await Promise.all(
         names.map(async (name) => (await status(name)).hostProblems?.length ?? 0),

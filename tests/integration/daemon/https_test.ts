@@ -5,6 +5,7 @@ import type { NodeStatus } from "../../../src/api/status.ts";
 import type { TlsClientSettings } from "../../../src/net/tls/connect.ts";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { SHORT_SESSION, SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
+import { firstOrAll } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
@@ -100,7 +101,7 @@ Deno.test("check-config names unusable and expired certificates, and a port that
   assert.match(text, /not encrypted, because masterd.internal.tls.cert-file is not set/);
 });
 
-for (const isSecure of [false, true]) {
+for (const isSecure of firstOrAll(1, [false, true])) {
   Deno.test(`a leader keeps its lease beside slow clients and 5,000 idle connections on each port, TLS: ${isSecure}`, async () => {
     await using cluster = await stateCluster(SHORT_SESSION + (isSecure ? MUTUAL : ""));
     const tls = isSecure ? await issue(cluster.home) : undefined;

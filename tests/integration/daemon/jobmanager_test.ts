@@ -3,7 +3,7 @@ import { call } from "../../../src/api/client/call.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
-import { shortOrFull } from "../../support/full_run.ts";
+import { firstOrAll, shortOrFull } from "../../support/full_run.ts";
 import { FACTORY_CONF, factoryModule } from "../../support/daemons/factory_module.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 
@@ -36,7 +36,7 @@ Deno.test("two masters that start at the same time share a port range without co
   const [first, second, ...others] = freePorts(4);
   const range = `${first},${second},${others.join(",")}`;
   await using home = await factoryHome(`high-availability.jobmanager.port: ${range}\n`);
-  for (let round = 1; round <= shortOrFull(5, 50); round++) {
+  for (let round = 1; round <= shortOrFull(2, 50); round++) {
     const masters = [home.start("jobmanager"), home.start("jobmanager")];
     const published = await Promise.all(masters.map((master) => publishedBy(home, master)));
     assert.deepEqual(
@@ -77,7 +77,7 @@ Deno.test("a web UI port given with -D replaces that of conf/masters, but not --
     [["-D", `rest.port=${given}`, "--host", "localhost"], given],
     [["-D", `rest.port=${given}`, "--webui-port", `${listed}`], listed],
   ];
-  for (const [args, port] of cases) {
+  for (const [args, port] of firstOrAll(1, cases)) {
     const master = home.start("jobmanager", ...args);
     assert.equal((await publishedBy(home, master)).webuiPort, port, args.join(" "));
     await master.stop();
@@ -233,7 +233,7 @@ Deno.test("an invalid configuration is reported before any port is bound or file
     [{ "factory.js": "export {" }, /factory\.js cannot be loaded/],
     [{ "conf/flink-conf.yaml": "high-availability: ./gone.js\n" }, /gone\.js does not exist/],
   ];
-  for (const [files, message] of cases) {
+  for (const [files, message] of firstOrAll(1, cases)) {
     await using home = await MasterdHome.create({
       "conf/flink-conf.yaml": FACTORY_CONF,
       "conf/masters": "localhost:0\n",

@@ -4,7 +4,7 @@ import { DatabaseSync } from "node:sqlite";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
-import { shortOrFull } from "../../support/full_run.ts";
+import { fullTest, shortOrFull } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 
@@ -56,7 +56,7 @@ END`,
   );
   await a.start("leader");
   await untilSavedAfter(a, "program");
-  await checkSaves(a, shortOrFull(10, 100), (copy) => {
+  await checkSaves(a, shortOrFull(5, 100), (copy) => {
     const [journal, table, index] = ["one/a-journal", "one/m-table", "two/z-index"]
       .map((name) => parseInt(Deno.readTextFileSync(`${copy}/${name}`))) as [
         number,
@@ -84,7 +84,7 @@ masterd.storage.zookeeper.max-size: 128 mb`,
       const { a } = cluster;
       await a.start("leader");
       await untilSavedAfter(a, "opened");
-      await checkSaves(a, shortOrFull(5, 200), (copy) => checkBank(`${copy}/data/bank.db`));
+      await checkSaves(a, shortOrFull(3, 200), (copy) => checkBank(`${copy}/data/bank.db`));
     });
   }
 }
@@ -106,15 +106,17 @@ function checkBank(path: string): void {
   }
 }
 
-Deno.test("the status names a restless file, and a switchover moves its latest content", async () => {
-  await using cluster = await filesCluster(() => `masterd.jobmanager.command: perl program
+fullTest(
+  "the status names a restless file, and a switchover moves its latest content",
+  async () => {
+    await using cluster = await filesCluster(() => `masterd.jobmanager.command: perl program
 masterd.jobmanager.files: data/
 masterd.jobmanager.files-interval: 200 ms`);
-  const { a, b } = cluster;
-  await b.sh("echo sleep >program");
-  // A busy machine would pause any program for long enough. So this one always has a lease on one of its files,
-  // which makes the master's open() wait until it has written both.
-  await a.sh(`mkdir data; echo 0 | tee data/table data/index
+    const { a, b } = cluster;
+    await b.sh("echo sleep >program");
+    // A busy machine would pause any program for long enough. So this one always has a lease on one of its files,
+    // which makes the master's open() wait until it has written both.
+    await a.sh(`mkdir data; echo 0 | tee data/table data/index
 cat >program <<'END'
 ($SETLEASE, $GETLEASE, $WRITE, $NONE) = (1024, 1025, 1, 2);
 @files = map { open(my $file, "+<", "data/$_") or die; $file } qw(table index);
@@ -131,17 +133,18 @@ for ($number = 1;; $number++) {
   pause() while fcntl($next, $GETLEASE, 0) == $WRITE;
 }
 END`);
-  await a.start("leader");
-  await b.start("standby");
-  await a.until(({ state }) => state?.files?.count === 2);
-  await a.sh("touch go");
-  const isRestless = /saved \d\d+\.\d s ago/;
-  const { text } = await until(
-    () => a.home.run("status"),
-    ({ text }) => isRestless.test(text) && /data\/(table|index)/.test(text),
-  );
-  assert.match(text.replace(/\s+/g, " "), /data\/\w+ changes in place .* save a dump instead/);
-  await a.cli("switchover");
-  await b.until(({ role }) => role === "leader");
-  assert.equal(await b.sh("head -n 1 data/table"), "stopped");
-});
+    await a.start("leader");
+    await b.start("standby");
+    await a.until(({ state }) => state?.files?.count === 2);
+    await a.sh("touch go");
+    const isRestless = /saved \d\d+\.\d s ago/;
+    const { text } = await until(
+      () => a.home.run("status"),
+      ({ text }) => isRestless.test(text) && /data\/(table|index)/.test(text),
+    );
+    assert.match(text.replace(/\s+/g, " "), /data\/\w+ changes in place .* save a dump instead/);
+    await a.cli("switchover");
+    await b.until(({ role }) => role === "leader");
+    assert.equal(await b.sh("head -n 1 data/table"), "stopped");
+  },
+);

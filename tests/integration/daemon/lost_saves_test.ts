@@ -1,6 +1,7 @@
 /** Saved files neither go back in silence, nor cause a needless outage. */
 import assert from "node:assert/strict";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const CONF = `masterd.jobmanager.command: sleep 1000
@@ -69,7 +70,7 @@ Deno.test("a save that ZooKeeper has lost is reported, but not one that an opera
   assert.equal((await b.until(Boolean)).filesLeftBehind, undefined);
 });
 
-Deno.test("a leader that has lost its directory ends its turn", async () => {
+fullTest("a leader that has lost its directory ends its turn", async () => {
   await using cluster = await filesCluster(() =>
     `${CONF}\nmasterd.jobmanager.command: sh start.sh --config app.conf`
   );
@@ -88,7 +89,7 @@ Deno.test("a leader that has lost its directory ends its turn", async () => {
   assert.equal(await b.sh("cat data/jobs"), "job");
 });
 
-Deno.test("a switchover stops nothing if its target cannot read the last save now", async () => {
+fullTest("a switchover stops nothing if its target cannot read the last save now", async () => {
   await using cluster = await filesCluster(() => `${CONF}\nhigh-availability.storageDir: storage`);
   const { a, b, directory } = cluster;
   const mount = `mkdir -p ${directory}/shared; ln -s ${directory}/shared storage`;

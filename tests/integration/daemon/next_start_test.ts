@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { createAuthority, createCertificate } from "../../support/certificates.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { freePorts } from "../../support/ports.ts";
 import { canMount, smallFileSystem } from "../../support/private_mount.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
@@ -50,7 +51,7 @@ Deno.test("a file that a master can no longer read reaches status, metrics and n
   await Deno.chmod(`${b.home.homeDir}/conf/own`, 0o600);
   await shows(a.port, "/api/v1/cluster", /All is well/);
 
-  for (const name of ["flink-conf.yaml", "masters", "app.sh"]) {
+  for (const name of firstOrAll(1, ["flink-conf.yaml", "masters", "app.sh"])) {
     await Deno.chmod(`${a.home.homeDir}/conf/${name}`, 0);
     await shows(
       a.port,
@@ -61,44 +62,47 @@ Deno.test("a file that a master can no longer read reaches status, metrics and n
   }
 });
 
-Deno.test("the certificates for ZooKeeper are reported before they expire, until they are renewed", async () => {
-  const [port, zkPort] = freePorts(2) as [number, number];
-  const tls = ["enabled: true", "ca-file: ca.pem", "cert-file: own.pem", "key-file: own.key"]
-    .map((line) => `masterd.zookeeper.tls.${line}\n`).join("");
-  await using home = await MasterdHome.create({
-    "conf/flink-conf.yaml": clusterConf(`localhost:${zkPort}`, "30 s", tls),
-    "conf/masters": `localhost:${port}\n`,
-    "conf/workers": "",
-  });
-  await Deno.writeTextFile(
-    `${home.homeDir}/conf/zoo.cfg`,
-    `server.1=localhost\nsecureClientPort=${zkPort}\nssl.clientAuth=none\n` +
-      `ssl.keyStore.location=${home.homeDir}/server.pem\n`,
-  );
-  const issuer = await createAuthority(`${home.homeDir}/ca`);
-  const issue = async (name: string, days: number) => {
-    const { certFile, keyFile } = await createCertificate(`${home.homeDir}/${name}`, {
-      issuer,
-      ageDays: 365,
-      days,
+fullTest(
+  "the certificates for ZooKeeper are reported before they expire, until they are renewed",
+  async () => {
+    const [port, zkPort] = freePorts(2) as [number, number];
+    const tls = ["enabled: true", "ca-file: ca.pem", "cert-file: own.pem", "key-file: own.key"]
+      .map((line) => `masterd.zookeeper.tls.${line}\n`).join("");
+    await using home = await MasterdHome.create({
+      "conf/flink-conf.yaml": clusterConf(`localhost:${zkPort}`, "30 s", tls),
+      "conf/masters": `localhost:${port}\n`,
+      "conf/workers": "",
     });
-    await Deno.writeFile(certFile, await Deno.readFile(keyFile), { append: true });
-  };
-  for (const name of ["server", "own"]) await issue(name, 10);
-  home.start("zookeeper", "--peer-id", "1");
-  await home.start("jobmanager", "--host", "localhost", "--webui-port", `${port}`).waitForLine(
-    PUBLISHED,
-  );
-  await shows(port, "/metrics", /masterd_finding\{name="certificate-expiring"/);
-  const { code, text } = await home.run("status");
-  assert.match(text, /warning: .*own.pem expires at .*ZooKeeper server localhost expires at/m);
-  assert.equal(code, 0, text);
-  assert.match((await home.run("check-config")).text, /own.pem expires at/);
-  await issue("own", -1);
-  await shows(port, "/api/v1/cluster", /would fail: .*own.pem expired at/);
-  for (const name of ["server", "own"]) await issue(name, 365);
-  await shows(port, "/api/v1/cluster", /"name":"well"/);
-});
+    await Deno.writeTextFile(
+      `${home.homeDir}/conf/zoo.cfg`,
+      `server.1=localhost\nsecureClientPort=${zkPort}\nssl.clientAuth=none\n` +
+        `ssl.keyStore.location=${home.homeDir}/server.pem\n`,
+    );
+    const issuer = await createAuthority(`${home.homeDir}/ca`);
+    const issue = async (name: string, days: number) => {
+      const { certFile, keyFile } = await createCertificate(`${home.homeDir}/${name}`, {
+        issuer,
+        ageDays: 365,
+        days,
+      });
+      await Deno.writeFile(certFile, await Deno.readFile(keyFile), { append: true });
+    };
+    for (const name of ["server", "own"]) await issue(name, 10);
+    home.start("zookeeper", "--peer-id", "1");
+    await home.start("jobmanager", "--host", "localhost", "--webui-port", `${port}`).waitForLine(
+      PUBLISHED,
+    );
+    await shows(port, "/metrics", /masterd_finding\{name="certificate-expiring"/);
+    const { code, text } = await home.run("status");
+    assert.match(text, /warning: .*own.pem expires at .*ZooKeeper server localhost expires at/m);
+    assert.equal(code, 0, text);
+    assert.match((await home.run("check-config")).text, /own.pem expires at/);
+    await issue("own", -1);
+    await shows(port, "/api/v1/cluster", /would fail: .*own.pem expired at/);
+    for (const name of ["server", "own"]) await issue(name, 365);
+    await shows(port, "/api/v1/cluster", /"name":"well"/);
+  },
+);
 
 Deno.test({
   name: "a volume of its own below ZooKeeper's directory is measured (needs mounts)",

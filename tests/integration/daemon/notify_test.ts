@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { NotifyEvent } from "../../../src/master/notify/event.ts";
 import { decodeRecord } from "../../../src/master/notify/shared_record.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { isAlive } from "../../support/process_tree.ts";
 import { until } from "../../support/until.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
@@ -28,45 +29,48 @@ async function start(sessionTimeout = "60 s") {
   return Object.assign(cluster, { notify, setAfter, events, sees, hasVerdict });
 }
 
-Deno.test("a standby notifies for a leader without the key, and for the lack of one without ZooKeeper", async () => {
-  await using cluster = await start("8 s");
-  const { masters: [a, b], sees, events, hasVerdict } = cluster;
-  await b.configure(cluster.notify);
-  a.start();
-  await a.becomes("leader");
-  b.start();
-  const [first] = await sees("leader", 1);
-  assert.deepEqual(
-    [first!.leader, first!.reportedBy, first!.mayBeDuplicate],
-    [`localhost:${a.port}`, `localhost:${b.port}`, false],
-  );
+fullTest(
+  "a standby notifies for a leader without the key, and for the lack of one without ZooKeeper",
+  async () => {
+    await using cluster = await start("8 s");
+    const { masters: [a, b], sees, events, hasVerdict } = cluster;
+    await b.configure(cluster.notify);
+    a.start();
+    await a.becomes("leader");
+    b.start();
+    const [first] = await sees("leader", 1);
+    assert.deepEqual(
+      [first!.leader, first!.reportedBy, first!.mayBeDuplicate],
+      [`localhost:${a.port}`, `localhost:${b.port}`, false],
+    );
 
-  await a.configure(cluster.notify);
-  Deno.kill(a.process.pid, "SIGHUP");
-  await until(
-    () => cluster.zk.getChildren(RECORD),
-    (node) => node.children.length === 2,
-  );
-  // Masters agree on IDs only if they have read the same record.
-  const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
-  const isSettled = async () => {
-    const { token } = await until(record, ({ announced }) => announced.verdict.name === "well");
-    await a.home.run("status", "--wait=60");
-    return token === (await record()).token;
-  };
-  await until(isSettled, Boolean);
-  for (const { link } of [a, b]) await link.setMode("drop");
-  const [one, other] = await sees("no-leader", 2);
-  assert.deepEqual([one!.id, one!.mayBeDuplicate, one!.severity], [other!.id, true, "critical"]);
-  assert.notEqual(one!.reportedBy, other!.reportedBy);
+    await a.configure(cluster.notify);
+    Deno.kill(a.process.pid, "SIGHUP");
+    await until(
+      () => cluster.zk.getChildren(RECORD),
+      (node) => node.children.length === 2,
+    );
+    // Masters agree on IDs only if they have read the same record.
+    const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
+    const isSettled = async () => {
+      const { token } = await until(record, ({ announced }) => announced.verdict.name === "well");
+      await a.home.run("status", "--wait=60");
+      return token === (await record()).token;
+    };
+    await until(isSettled, Boolean);
+    for (const { link } of [a, b]) await link.setMode("drop");
+    const [one, other] = await sees("no-leader", 2);
+    assert.deepEqual([one!.id, one!.mayBeDuplicate, one!.severity], [other!.id, true, "critical"]);
+    assert.notEqual(one!.reportedBy, other!.reportedBy);
 
-  for (const { link } of [a, b]) await link.setMode("pass");
-  await hasVerdict(({ severity }) => severity === "ok");
-  const leaders = await events("leader");
-  assert.ok(leaders.length > 1);
-  const certain = leaders.filter(({ mayBeDuplicate }) => !mayBeDuplicate);
-  assert.equal(new Set(certain.map(({ epoch }) => epoch)).size, certain.length);
-});
+    for (const { link } of [a, b]) await link.setMode("pass");
+    await hasVerdict(({ severity }) => severity === "ok");
+    const leaders = await events("leader");
+    assert.ok(leaders.length > 1);
+    const certain = leaders.filter(({ mayBeDuplicate }) => !mayBeDuplicate);
+    assert.equal(new Set(certain.map(({ epoch }) => epoch)).size, certain.length);
+  },
+);
 
 Deno.test("a crash is one event, an unfinished event is repeated, and a failure is a finding", async () => {
   await using cluster = await start();
@@ -114,23 +118,26 @@ Deno.test("a crash is one event, an unfinished event is repeated, and a failure 
   await until(() => b.status(), (status) => !("notifyProblem" in status));
 });
 
-Deno.test("neither a slow run nor a retry of a former leader arrives after the event of the new one", async () => {
-  await using cluster = await start();
-  const { masters: [a, b], shared, sees, events } = cluster;
-  for (const master of [a, b]) await master.configure(cluster.notify);
-  await cluster.setAfter(
-    `${ONLY_LEADER}; [ $MASTERD_REPORTED_BY = localhost:${a.port} ] || exit 0; ` +
-      "while [ -e after ] && [ ! -e fail ]; do sleep 0.1; done; exit 1",
-  );
-  a.start();
-  await sees("leader", 1);
-  b.start();
-  await b.becomes("standby");
-  await cluster.bothQueued();
-  await a.home.run("switchover");
-  const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
-  await until(record, ({ announced }) => announced.leader?.name === `localhost:${b.port}`);
-  await Deno.writeTextFile(`${shared}/fail`, "");
-  await until(record, ({ pending }) => pending.length === 0);
-  assert.equal((await events("leader")).at(-1)!.leader, `localhost:${b.port}`);
-});
+fullTest(
+  "neither a slow run nor a retry of a former leader arrives after the event of the new one",
+  async () => {
+    await using cluster = await start();
+    const { masters: [a, b], shared, sees, events } = cluster;
+    for (const master of [a, b]) await master.configure(cluster.notify);
+    await cluster.setAfter(
+      `${ONLY_LEADER}; [ $MASTERD_REPORTED_BY = localhost:${a.port} ] || exit 0; ` +
+        "while [ -e after ] && [ ! -e fail ]; do sleep 0.1; done; exit 1",
+    );
+    a.start();
+    await sees("leader", 1);
+    b.start();
+    await b.becomes("standby");
+    await cluster.bothQueued();
+    await a.home.run("switchover");
+    const record = async () => decodeRecord((await cluster.zk.getData(RECORD)).data);
+    await until(record, ({ announced }) => announced.leader?.name === `localhost:${b.port}`);
+    await Deno.writeTextFile(`${shared}/fail`, "");
+    await until(record, ({ pending }) => pending.length === 0);
+    assert.equal((await events("leader")).at(-1)!.leader, `localhost:${b.port}`);
+  },
+);

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ZooKeeper } from "#zookeeper";
 import { encodeRegistration } from "../../../src/election/registration.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const STUB = "/flink/test/masterd/masters/stub";
@@ -36,17 +37,20 @@ Deno.test("a master that is too old keeps a starting one out of the election, bu
   assert.equal((await a.becomes("leader")).command!.pid, pid);
 });
 
-Deno.test("a master that has joined before one that is too old joins again after its term", async () => {
-  await using cluster = await twoMasters();
-  const { masters: [a, b], zk } = cluster;
-  for (const master of [a, b]) await master.configure("masterd.jobmanager.command: sleep 600");
-  a.start();
-  await a.becomes("leader");
-  b.start();
-  await cluster.bothQueued(0);
-  await registerStub(zk, "0.8.0");
-  const { code, text } = await a.home.run("switchover");
-  assert.equal(code, 0, text);
-  await b.becomes("leader");
-  await cluster.bothQueued(0);
-});
+fullTest(
+  "a master that has joined before one that is too old joins again after its term",
+  async () => {
+    await using cluster = await twoMasters();
+    const { masters: [a, b], zk } = cluster;
+    for (const master of [a, b]) await master.configure("masterd.jobmanager.command: sleep 600");
+    a.start();
+    await a.becomes("leader");
+    b.start();
+    await cluster.bothQueued(0);
+    await registerStub(zk, "0.8.0");
+    const { code, text } = await a.home.run("switchover");
+    assert.equal(code, 0, text);
+    await b.becomes("leader");
+    await cluster.bothQueued(0);
+  },
+);

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fullTest } from "../../support/full_run.ts";
 import type { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { doctor } from "../../support/daemons/doctor.ts";
@@ -19,6 +20,10 @@ async function start() {
   const cluster = await workerCluster({ conf: CONF, sessionTimeout: "10 s" });
   const leader = await cluster.leader(cluster.ports[0]);
   const standby = cluster.master(cluster.ports[1]);
+  await cluster.untilStatus(
+    cluster.ports[1],
+    ({ role, leader }) => role === "standby" && leader !== null,
+  );
   await until(
     () => runStatus(cluster, "--roles"),
     ({ out }) => out.at(-1)?.endsWith("standby") ?? false,
@@ -93,45 +98,54 @@ async function untilNoLeader(cluster: LocalCluster): Promise<void> {
   assert.equal((await cluster.home.run("leader")).code, 1);
 }
 
-Deno.test("a leader killed while failovers are paused has no successor until they are resumed", async () => {
-  const { cluster, leader, standby } = await start();
-  await using _ = cluster;
-  assert.equal((await pause(cluster)).code, 0);
-  await leader.kill();
-  await standby.waitForLine(WAITS);
-  const since = standby.lines.length;
-  assert.equal((await doctor(cluster)).verdict.name, "paused-without-leader");
-  assert.equal(published(standby, since), false);
-  assert.equal((await cluster.home.run("resume")).code, 0);
-  await standby.waitForLine(PUBLISHED, { from: since });
-});
+fullTest(
+  "a leader killed while failovers are paused has no successor until they are resumed",
+  async () => {
+    const { cluster, leader, standby } = await start();
+    await using _ = cluster;
+    assert.equal((await pause(cluster)).code, 0);
+    await leader.kill();
+    await standby.waitForLine(WAITS);
+    const since = standby.lines.length;
+    assert.equal((await doctor(cluster)).verdict.name, "paused-without-leader");
+    assert.equal(published(standby, since), false);
+    assert.equal((await cluster.home.run("resume")).code, 0);
+    await standby.waitForLine(PUBLISHED, { from: since });
+  },
+);
 
-Deno.test("the master that led at the pause leads again, although a standby is before it", async () => {
-  const { cluster, leader, standby } = await start();
-  await using _ = cluster;
-  assert.equal((await pause(cluster)).code, 0);
-  await leader.kill();
-  await standby.waitForLine(WAITS);
-  await cluster.leader(cluster.ports[0]);
-  assert.equal(published(standby, 0), false);
-});
+fullTest(
+  "the master that led at the pause leads again, although a standby is before it",
+  async () => {
+    const { cluster, leader, standby } = await start();
+    await using _ = cluster;
+    assert.equal((await pause(cluster)).code, 0);
+    await leader.kill();
+    await standby.waitForLine(WAITS);
+    await cluster.leader(cluster.ports[0]);
+    assert.equal(published(standby, 0), false);
+  },
+);
 
 function published({ lines }: TestProcess, from: number): boolean {
   return lines.slice(from).some(({ text }) => PUBLISHED(text));
 }
 
-Deno.test("masterd pause waits for a leader, and does nothing without one unless forced", async () => {
-  await using cluster = await workerCluster({ conf: CONF });
-  const none = await pause(cluster, "--timeout", "3");
-  assert.deepEqual([none.code, none.outcome], [75, "no-leader"]);
-  assert.equal((await cluster.home.run("resume")).text, "failovers are not paused");
-  const pausing = cluster.home.start("pause", "--json");
-  await cluster.leader(cluster.ports[0]);
-  assert.equal((await pausing.ends()).code, 0, pausing.text);
-  assert.equal((await cluster.home.run("resume")).code, 0);
-  const forced = await pause(cluster, "--force", "-z", "/cluster_two");
-  assert.deepEqual([forced.code, forced.outcome, forced.leader], [0, "paused", null]);
-});
+fullTest(
+  "masterd pause waits for a leader, and does nothing without one unless forced",
+  async () => {
+    await using cluster = await workerCluster({ conf: CONF });
+    const none = await pause(cluster, "--timeout", "3");
+    assert.deepEqual([none.code, none.outcome], [75, "no-leader"]);
+    assert.equal((await cluster.home.run("resume")).text, "failovers are not paused");
+    const pausing = cluster.home.start("pause", "--json");
+    await cluster.leader(cluster.ports[0]);
+    assert.equal((await pausing.ends()).code, 0, pausing.text);
+    assert.equal((await cluster.home.run("resume")).code, 0);
+    const forced = await pause(cluster, "--force", "-z", "/cluster_two");
+    assert.deepEqual([forced.code, forced.outcome, forced.leader], [0, "paused", null]);
+  },
+);
 
 Deno.test("masterd pause and resume reject invalid arguments and a missing ZooKeeper", async () => {
   await using home = await MasterdHome.create({ "conf/flink-conf.yaml": "" });

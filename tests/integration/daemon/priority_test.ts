@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { getPriority } from "node:os";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { firstOrAll } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const UNIT = ["env", "MASTERD_OWN_NICE=-20"];
@@ -32,7 +33,7 @@ function valuesOfThreads(pid: number): string {
   return [...new Set(threads.map(({ name }) => getPriority(Number(name))))].join();
 }
 
-for (const [how, [words, own, inherited]] of Object.entries(STARTS)) {
+for (const [how, [words, own, inherited]] of firstOrAll(1, Object.entries(STARTS))) {
   const name =
     `a master that is started ${how} has the nice value ${own}, and its programs ${inherited}`;
   Deno.test(name, { ignore: Deno.uid() !== 0 }, async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { isAlive } from "../../support/process_tree.ts";
 import { secretOf, tokenCluster } from "../../support/daemons/tokens.ts";
@@ -123,7 +124,7 @@ Deno.test("operators control the program without a failover", async (test) => {
   });
 });
 
-Deno.test("hot standbys are reloaded and stopped, too", async (test) => {
+fullTest("hot standbys are reloaded and stopped, too", async (test) => {
   await using running = await cluster(`masterd.jobmanager.command: sh program.sh
 masterd.jobmanager.standby: hot`);
   const { masters: [a, b] } = running;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect, digestAuthentication, OPEN_ACL } from "#zookeeper";
+import { fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { checkAnswer } from "../../support/http/openapi.ts";
@@ -56,7 +57,7 @@ Deno.test("a standby without the program of its command is not ready", async () 
   await untilUnready(cluster, second, /cannot run \/no\/program: no such file/);
 });
 
-Deno.test("a standby is ready only while the user of its command can read the script", async () => {
+fullTest("a standby is ready only while the user of its command can read the script", async () => {
   await using cluster = await tokenCluster();
   const [first, second] = cluster.ports;
   await using stack = new AsyncDisposableStack();

@@ -10,6 +10,7 @@ import {
 import { decodeRecord } from "../../../src/supervisor/release/session_record.ts";
 import { delay } from "../../../src/base/async/delay.ts";
 import { createLogger } from "../../../src/base/log/logger.ts";
+import { firstOrAll, fullTest, shortOrFull } from "../../support/full_run.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { TestProcess } from "../../support/process.ts";
@@ -20,6 +21,8 @@ import { apacheTest } from "../../support/zookeeper_kind.ts";
 import { isAlive } from "../../support/process_tree.ts";
 import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
+
+const fullApacheTest = shortOrFull(fullTest, apacheTest);
 
 const NODE = "/leader";
 const STOP_POST = ["env", "MASTERD_UNIT=masterd-jobmanager@8081.service", "SERVICE_RESULT=signal"];
@@ -105,7 +108,7 @@ Deno.test("release deletes the candidate of a killed daemon once its command is 
 });
 
 Deno.test("a late or repeated release does not affect the next leader (T34)", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using daemon = await TestDaemon.start(server.address);
   await daemon.ready();
   await daemon.holder.kill();
@@ -117,8 +120,8 @@ Deno.test("a late or repeated release does not affect the next leader (T34)", as
   assert.equal(await daemon.owner(), daemon.observer.credentials.id);
 });
 
-Deno.test("release accepts a session that has already expired", async () => {
-  await using server = await ZooKeeperServer.start();
+fullTest("release accepts a session that has already expired", async () => {
+  await using server = await ZooKeeperServer.startQuick();
   await using daemon = await TestDaemon.start(server.address);
   await daemon.ready();
   await daemon.holder.kill();
@@ -131,7 +134,7 @@ Deno.test(
   "release does nothing while a frozen daemon still owns its session",
   GIVEN_UP_WAIT,
   async () => {
-    await using server = await ZooKeeperServer.start();
+    await using server = await ZooKeeperServer.startQuick();
     await using daemon = await TestDaemon.start(server.address);
     const child = await daemon.ready();
     const owner = await daemon.owner();
@@ -146,8 +149,8 @@ Deno.test(
   },
 );
 
-Deno.test("release fails while the server is frozen, and succeeds when it is back", async () => {
-  await using server = await ZooKeeperServer.start();
+fullTest("release fails while the server is frozen, and succeeds when it is back", async () => {
+  await using server = await ZooKeeperServer.startQuick();
   await using daemon = await TestDaemon.start(server.address);
   await daemon.ready();
   await daemon.holder.kill();
@@ -160,7 +163,7 @@ Deno.test("release fails while the server is frozen, and succeeds when it is bac
 });
 
 Deno.test("release fails without ZooKeeper, exit code 69", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using daemon = await TestDaemon.start(server.address);
   await daemon.ready();
   await daemon.holder.kill();
@@ -170,9 +173,9 @@ Deno.test("release fails without ZooKeeper, exit code 69", async () => {
   assert.match(text, /^unreachable: the session cannot be closed and will expire: .*refused/mi);
 });
 
-for (const mode of ["drop", "refuse"] as const) {
+for (const mode of firstOrAll(1, ["drop", "refuse"] as const)) {
   Deno.test(`before a restart by systemd, release leaves ZooKeeper in mode ${mode} to the next daemon`, async () => {
-    await using server = await ZooKeeperServer.start();
+    await using server = await ZooKeeperServer.startQuick();
     await using link = TcpProxy.start({ target: server.address });
     await using daemon = await TestDaemon.start(link.address);
     const child = await daemon.ready();
@@ -189,26 +192,29 @@ for (const mode of ["drop", "refuse"] as const) {
   });
 }
 
-Deno.test("before a restart by systemd, release waits longer for ZooKeeper only if the master has led until its death", async () => {
-  await using cluster = await LocalCluster.create();
-  const { home, server, ports: [former, current] } = cluster;
-  const fileOf = (port: number) => cluster.path(`run/masterd-${Deno.hostname()}-${port}.session`);
-  const leads = async (port: number) => decodeRecord(await Deno.readFile(fileOf(port)))?.isLeader;
-  await cluster.start();
-  await cluster.operate("switchover");
-  await until(async () => await leads(current) && !await leads(former), Boolean);
-  server.freeze();
-  using _ = { [Symbol.dispose]: () => server.resume() };
-  for (const [port, limitMs] of [[former, 300], [current, 2000]] as const) {
-    await cluster.masters.get(port)!.kill();
-    const release = home.startBy(STOP_POST, "release", "--session-file", fileOf(port));
-    assert.equal((await release.ends()).code, 69, release.text);
-    assert.match(release.text, new RegExp(`within ${limitMs} ms`));
-  }
-});
+fullTest(
+  "before a restart by systemd, release waits longer for ZooKeeper only if the master has led until its death",
+  async () => {
+    await using cluster = await LocalCluster.create();
+    const { home, server, ports: [former, current] } = cluster;
+    const fileOf = (port: number) => cluster.path(`run/masterd-${Deno.hostname()}-${port}.session`);
+    const leads = async (port: number) => decodeRecord(await Deno.readFile(fileOf(port)))?.isLeader;
+    await cluster.start();
+    await cluster.operate("switchover");
+    await until(async () => await leads(current) && !await leads(former), Boolean);
+    server.freeze();
+    using _ = { [Symbol.dispose]: () => server.resume() };
+    for (const [port, limitMs] of [[former, 300], [current, 2000]] as const) {
+      await cluster.masters.get(port)!.kill();
+      const release = home.startBy(STOP_POST, "release", "--session-file", fileOf(port));
+      assert.equal((await release.ends()).code, 69, release.text);
+      assert.match(release.text, new RegExp(`within ${limitMs} ms`));
+    }
+  },
+);
 
 Deno.test("the next daemon completes a release that has held the lock for long, and failed", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using daemon = await TestDaemon.start(server.address);
   const child = await daemon.ready();
   await daemon.holder.kill();
@@ -223,7 +229,7 @@ Deno.test("the next daemon completes a release that has held the lock for long, 
   assert.equal(await daemon.owner(), undefined);
 });
 
-apacheTest("release skips a frozen server in an ensemble of three", async () => {
+fullApacheTest("release skips a frozen server in an ensemble of three", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();
   await using daemon = await TestDaemon.start(ensemble.address);
   await daemon.ready();

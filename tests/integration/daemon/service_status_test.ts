@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { runStatus, workerCluster } from "../../support/daemons/status.ts";
 import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
@@ -44,7 +45,7 @@ const HIDE_PROCESSES = [
   "sh",
 ];
 
-Deno.test("doctor names the sandbox of a failing check, and says since when the service is down", {
+fullTest("doctor names the sandbox of a failing check, and says since when the service is down", {
   ignore: !new Deno.Command("unshare", { args: [...HIDE_PROCESSES, "true"] }).outputSync().success,
 }, async () => {
   await using cluster = await twoMasters(EXPIRING);

@@ -3,6 +3,7 @@ import type { StateStatus } from "../../../src/state/status.ts";
 import { blobsOf, stateClient, stateCluster } from "../../support/daemons/state_api.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 
 const REQUIRED = "masterd.state.required: checkpoint, later\n";
 
@@ -72,7 +73,7 @@ Deno.test("a damaged optional entry is reported and does not affect the others",
   assert.equal((await cluster.status(port)).state!.kind, "healthy");
 });
 
-Deno.test("a blob that is damaged on disk is reported before anyone reads it", async () => {
+fullTest("a blob that is damaged on disk is reported before anyone reads it", async () => {
   await using cluster = await clusterWithState();
   const [blob] = await blobsOf(cluster, "other");
   await flipOneBit(blob!);
@@ -113,7 +114,7 @@ Deno.test("a leader without storage keeps leading, reports this, and recovers wh
   assert.equal((await state.get("checkpoint")).text, "two");
 });
 
-Deno.test("a master without storage does not lead if entries are required", async () => {
+fullTest("a master without storage does not lead if entries are required", async () => {
   await using cluster = await clusterWithState("masterd.state.required: checkpoint\n");
   await hideStorage(cluster);
   const master = cluster.master(cluster.ports[0]);
@@ -122,17 +123,20 @@ Deno.test("a master without storage does not lead if entries are required", asyn
   assert.ok(!master.text.includes(PUBLISHED));
 });
 
-Deno.test("a master with a different storage directory than its cluster writes nothing to it", async () => {
-  await using cluster = await clusterWithState();
-  const [port] = cluster.ports;
-  const master = cluster.home.start(
-    ...["jobmanager", "--host", "localhost", "--webui-port", String(port)],
-    ...["-D", "high-availability.storageDir=elsewhere"],
-  );
-  await master.waitForLine(PUBLISHED);
-  const state = await stateClient(cluster, port);
-  const refused = await state.put("checkpoint", "two");
-  assert.deepEqual([refused.status, refused.json.kind], [503, "wrong-storage"]);
-  assert.match(refused.json.error, /storage\/cluster_one.*elsewhere\/cluster_one/);
-  assert.equal((await cluster.status(port)).state?.kind, "degraded");
-});
+fullTest(
+  "a master with a different storage directory than its cluster writes nothing to it",
+  async () => {
+    await using cluster = await clusterWithState();
+    const [port] = cluster.ports;
+    const master = cluster.home.start(
+      ...["jobmanager", "--host", "localhost", "--webui-port", String(port)],
+      ...["-D", "high-availability.storageDir=elsewhere"],
+    );
+    await master.waitForLine(PUBLISHED);
+    const state = await stateClient(cluster, port);
+    const refused = await state.put("checkpoint", "two");
+    assert.deepEqual([refused.status, refused.json.kind], [503, "wrong-storage"]);
+    assert.match(refused.json.error, /storage\/cluster_one.*elsewhere\/cluster_one/);
+    assert.equal((await cluster.status(port)).state?.kind, "degraded");
+  },
+);

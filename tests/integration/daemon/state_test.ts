@@ -8,77 +8,117 @@ import {
   stateCluster,
 } from "../../support/daemons/state_api.ts";
 
-Deno.test("the state API writes, reads, lists and deletes", async () => {
+Deno.test("a single leader serves its state", async ({ step }) => {
   await using own = await leading();
   const { state } = own;
-  // A proxy that compresses the response makes its tag a weak one.
-  const created = await state.put("checkpoint", "one", { "accept-encoding": "gzip, br" });
-  assert.equal(created.status, 201);
-  const { version, epoch } = created.json;
-  assert.equal(created.headers.get("etag"), `"${version}"`);
-  const read = await state.get("checkpoint");
-  assert.deepEqual([read.status, read.text], [200, "one"]);
-  assert.equal(read.headers.get("etag"), `"${version}"`);
-  assert.equal(read.headers.get("masterd-epoch"), epoch);
-  assert.equal(
-    read.headers.get("repr-digest"),
-    "sha-256=:dpLDrTVAu4A8Ags67mbNiIcSMjTqDG5xQ8Ct1z/0Me0=:",
-  );
-  const head = await state.call("HEAD", "/checkpoint");
-  assert.deepEqual([head.status, head.text, head.headers.get("content-length")], [200, "", "3"]);
 
-  const replaced = await state.put("checkpoint", "second", { "if-match": `"${version}"` });
-  assert.equal(replaced.status, 200);
-  assert.ok(BigInt(replaced.json.version) > BigInt(version));
-  assert.equal((await state.get(`checkpoint?version=${version}`)).text, "one");
-  const { versions } = (await state.get("checkpoint?history=true")).json;
-  assert.deepEqual(versions.map(({ length }: { length: number }) => length), [6, 3]);
-  const { entries, broken } = (await state.get("")).json;
-  assert.deepEqual([entries[0].name, entries.length, broken], ["checkpoint", 1, []]);
-  assert.equal((await own.cluster.status(own.port)).state?.entries, 1);
+  await step("the state API writes, reads, lists and deletes", async () => {
+    // A proxy that compresses the response makes its tag a weak one.
+    const created = await state.put("checkpoint", "one", { "accept-encoding": "gzip, br" });
+    assert.equal(created.status, 201);
+    const { version, epoch } = created.json;
+    assert.equal(created.headers.get("etag"), `"${version}"`);
+    const read = await state.get("checkpoint");
+    assert.deepEqual([read.status, read.text], [200, "one"]);
+    assert.equal(read.headers.get("etag"), `"${version}"`);
+    assert.equal(read.headers.get("masterd-epoch"), epoch);
+    assert.equal(
+      read.headers.get("repr-digest"),
+      "sha-256=:dpLDrTVAu4A8Ags67mbNiIcSMjTqDG5xQ8Ct1z/0Me0=:",
+    );
+    const head = await state.call("HEAD", "/checkpoint");
+    assert.deepEqual([head.status, head.text, head.headers.get("content-length")], [200, "", "3"]);
 
-  assert.equal((await state.call("DELETE", "/checkpoint")).status, 204);
-  const gone = await state.get("checkpoint");
-  assert.deepEqual([gone.status, gone.json.kind], [404, "not-found"]);
-  assert.deepEqual((await own.cluster.status(own.port)).state, {
-    kind: "healthy",
-    entries: 0,
-    broken: [],
-    brokenCount: 0,
+    const replaced = await state.put("checkpoint", "second", { "if-match": `"${version}"` });
+    assert.equal(replaced.status, 200);
+    assert.ok(BigInt(replaced.json.version) > BigInt(version));
+    assert.equal((await state.get(`checkpoint?version=${version}`)).text, "one");
+    const { versions } = (await state.get("checkpoint?history=true")).json;
+    assert.deepEqual(versions.map(({ length }: { length: number }) => length), [6, 3]);
+    const { entries, broken } = (await state.get("")).json;
+    assert.deepEqual([entries[0].name, entries.length, broken], ["checkpoint", 1, []]);
+    assert.equal((await own.cluster.status(own.port)).state?.entries, 1);
+
+    assert.equal((await state.call("DELETE", "/checkpoint")).status, 204);
+    const gone = await state.get("checkpoint");
+    assert.deepEqual([gone.status, gone.json.kind], [404, "not-found"]);
+    assert.deepEqual((await own.cluster.status(own.port)).state, {
+      kind: "healthy",
+      entries: 0,
+      broken: [],
+      brokenCount: 0,
+    });
   });
-});
 
-Deno.test("the state API rejects a write that expects another version, and returns the current one", async () => {
-  await using own = await leading();
-  const { state } = own;
-  const { version } = (await state.put("counter", "1", { "if-none-match": "*" })).json;
-  const again = await state.put("counter", "2", { "if-none-match": "*" });
-  assert.deepEqual(
-    [again.status, again.json.kind, again.json.version],
-    [412, "version-mismatch", version],
+  await step(
+    "the state API rejects a write that expects another version, and returns the current one",
+    async () => {
+      const { version } = (await state.put("counter", "1", { "if-none-match": "*" })).json;
+      const again = await state.put("counter", "2", { "if-none-match": "*" });
+      assert.deepEqual(
+        [again.status, again.json.kind, again.json.version],
+        [412, "version-mismatch", version],
+      );
+      assert.equal((await state.put("counter", "2", { "if-match": '"7"' })).status, 412);
+      const absent = await state.put("other", "2", { "if-match": "*" });
+      assert.deepEqual([absent.status, absent.json.version], [412, null]);
+      const deletion = await state.call("DELETE", "/counter", { headers: { "if-match": '"7"' } });
+      assert.equal(deletion.status, 412);
+      assert.equal((await state.get("counter")).text, "1");
+    },
   );
-  assert.equal((await state.put("counter", "2", { "if-match": '"7"' })).status, 412);
-  const absent = await state.put("other", "2", { "if-match": "*" });
-  assert.deepEqual([absent.status, absent.json.version], [412, null]);
-  const deletion = await state.call("DELETE", "/counter", { headers: { "if-match": '"7"' } });
-  assert.equal(deletion.status, 412);
-  assert.equal((await state.get("counter")).text, "1");
-});
 
-Deno.test("the state API does not resend unchanged content, and can wait for a change", async () => {
-  await using own = await leading();
-  const { state } = own;
-  const { version } = (await state.put("topology", "1")).json;
-  const known = { "if-none-match": `"${version}"` };
-  assert.equal((await state.get("topology", known)).status, 304);
-  assert.equal((await state.get("topology?wait=0", known)).status, 304);
-  const waiting = state.get("topology?wait=30", known);
-  await state.put("topology", "2");
-  const news = await waiting;
-  assert.deepEqual([news.status, news.text], [200, "2"]);
-  const first = state.get("later?wait=30");
-  await state.put("later", "here");
-  assert.equal((await first).text, "here");
+  await step(
+    "the state API does not resend unchanged content, and can wait for a change",
+    async () => {
+      const { version } = (await state.put("topology", "1")).json;
+      const known = { "if-none-match": `"${version}"` };
+      assert.equal((await state.get("topology", known)).status, 304);
+      assert.equal((await state.get("topology?wait=0", known)).status, 304);
+      const waiting = state.get("topology?wait=30", known);
+      await state.put("topology", "2");
+      const news = await waiting;
+      assert.deepEqual([news.status, news.text], [200, "2"]);
+      const first = state.get("later?wait=30");
+      await state.put("later", "here");
+      assert.equal((await first).text, "here");
+    },
+  );
+
+  await step("a worker sends the cluster token", async () => {
+    const worker = own.cluster.home.start("taskmanager");
+    await worker.waitForLine("registered with leader");
+    const intruder = own.cluster.home.start("taskmanager", "-D", "masterd.token-file=other");
+    await intruder.waitForLine("there is no such file");
+    assert.equal((await intruder.ends()).code, 1);
+  });
+
+  await step("the state API accepts only the cluster token and the leadership token", async () => {
+    const { cluster, port, master } = own;
+    await state.put("checkpoint", "one");
+    for (const token of [undefined, "wrong", ""]) {
+      const stranger = new StateApiClient(state.base, token);
+      for (const reply of [await stranger.get(""), await stranger.put("checkpoint", "two")]) {
+        assert.equal(reply.status, 401);
+        assert.equal(reply.headers.get("www-authenticate"), "Bearer");
+      }
+    }
+    const file = `${cluster.home.homeDir}/run/masterd-${Deno.hostname()}-${port}.token`;
+    assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
+    const token = (await Deno.readTextFile(file)).trim();
+    assert.match(token, /^[0-9a-f]{64}$/);
+    const command = new StateApiClient(state.base, token);
+    assert.equal((await command.put("checkpoint", "two")).status, 200);
+    const worker = { workerId: "w", host: "h", pid: 1, leaderSessionId: "s" };
+    const workers = new URL("/rpc/v1/workers", state.base).href;
+    const statusWith = async (token?: string) =>
+      (await new StateApiClient(workers, token).call("POST", "", { body: JSON.stringify(worker) }))
+        .status;
+    assert.deepEqual([await statusWith(), await statusWith(token)], [401, 401]);
+    assert.equal(await statusWith("a-token-of-the-whole-cluster"), 409);
+    assert.equal((await master.stop()).code, 0);
+    await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
+  });
 });
 
 Deno.test("a standby answers reads, and redirects writers to the leader", async () => {
@@ -106,43 +146,6 @@ Deno.test("a standby answers reads, and redirects writers to the leader", async 
   assert.equal((await stale.get("checkpoint")).status, 409);
   assert.equal((await stale.put("checkpoint", "three")).status, 409);
   assert.equal((await state.get("checkpoint")).text, "one");
-});
-
-Deno.test("the state API accepts only the cluster token and the leadership token", async () => {
-  await using own = await leading();
-  const { cluster, state, port, master } = own;
-  await state.put("checkpoint", "one");
-  for (const token of [undefined, "wrong", ""]) {
-    const stranger = new StateApiClient(state.base, token);
-    for (const reply of [await stranger.get(""), await stranger.put("checkpoint", "two")]) {
-      assert.equal(reply.status, 401);
-      assert.equal(reply.headers.get("www-authenticate"), "Bearer");
-    }
-  }
-  const file = `${cluster.home.homeDir}/run/masterd-${Deno.hostname()}-${port}.token`;
-  assert.equal((await Deno.stat(file)).mode! & 0o777, 0o600);
-  const token = (await Deno.readTextFile(file)).trim();
-  assert.match(token, /^[0-9a-f]{64}$/);
-  const command = new StateApiClient(state.base, token);
-  assert.equal((await command.put("checkpoint", "two")).status, 200);
-  const worker = { workerId: "w", host: "h", pid: 1, leaderSessionId: "s" };
-  const workers = new URL("/rpc/v1/workers", state.base).href;
-  const statusWith = async (token?: string) =>
-    (await new StateApiClient(workers, token).call("POST", "", { body: JSON.stringify(worker) }))
-      .status;
-  assert.deepEqual([await statusWith(), await statusWith(token)], [401, 401]);
-  assert.equal(await statusWith("a-token-of-the-whole-cluster"), 409);
-  assert.equal((await master.stop()).code, 0);
-  await assert.rejects(Deno.stat(file), Deno.errors.NotFound);
-});
-
-Deno.test("a worker sends the cluster token", async () => {
-  await using own = await leading();
-  const worker = own.cluster.home.start("taskmanager");
-  await worker.waitForLine("registered with leader");
-  const intruder = own.cluster.home.start("taskmanager", "-D", "masterd.token-file=other");
-  await intruder.waitForLine("there is no such file");
-  assert.equal((await intruder.ends()).code, 1);
 });
 
 Deno.test("a daemon does not start if its token file is writable by all users", async () => {

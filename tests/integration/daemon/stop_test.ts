@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { ZooKeeper } from "#zookeeper";
 import { announcesStop, readRegistrations } from "../../../src/election/registration.ts";
 import { trySignal } from "../../../src/os/processes.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { isAlive } from "../../support/process_tree.ts";
@@ -29,7 +30,7 @@ ${settings}`);
   return Object.assign(cluster, { a, b, pid, stopping });
 }
 
-Deno.test("a planned stop may take longer than the session timeout", async () => {
+fullTest("a planned stop may take longer than the session timeout", async () => {
   await using cluster = await slowCluster();
   const { a, b, pid } = cluster;
   const switchover = a.home.run("switchover");
@@ -72,7 +73,7 @@ Deno.test("a stopping standby outlasts a stopping leader, which leaves neither c
   assert.doesNotMatch(b.process.text, /leadership acquired|has not finished|timed out/);
 });
 
-Deno.test("a standby waits for the leader only within its own shutdown timeout", async () => {
+fullTest("a standby waits for the leader only within its own shutdown timeout", async () => {
   await using cluster = await slowCluster();
   const { a, b, pid, zk } = cluster;
   await b.process.stop();
@@ -101,7 +102,7 @@ async function announced(zk: ZooKeeper): Promise<void> {
   await until(read, (count) => count > 1);
 }
 
-Deno.test("a kill after the stop timeout is a warning of switchover and history", async () => {
+fullTest("a kill after the stop timeout is a warning of switchover and history", async () => {
   await using cluster = await slowCluster("masterd.jobmanager.stop-timeout: 200 ms");
   const { home } = cluster.a;
   assert.match((await home.run("switchover")).text, /warning: the old command .* was killed/);

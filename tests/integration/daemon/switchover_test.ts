@@ -5,9 +5,9 @@ import { electionLayout } from "../../../src/election/layout.ts";
 import { candidatePrefix } from "../../../src/election/latch_order.ts";
 import { encodeRequest } from "../../../src/election/switchover/documents.ts";
 import { termPathOf } from "../../../src/election/term_record.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
-import { quickKind } from "../../support/zookeeper_kind.ts";
 import { MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { LocalCluster } from "../../support/daemons/local_cluster.ts";
 
@@ -20,7 +20,7 @@ const MASTER_SESSION_MS = 120_000;
 /** Three masters are configured. The first one leads, the others wait in order. */
 async function startCluster({ masters = 3, conf = "" } = {}): Promise<LocalCluster> {
   const cluster = await LocalCluster.create({
-    server: { kind: quickKind, maxSessionTimeoutMs: MASTER_SESSION_MS },
+    server: { maxSessionTimeoutMs: MASTER_SESSION_MS },
     conf: `masterd.zookeeper.tick-time: 500 ms\n${conf}`,
     sessionTimeout: "4 s",
     masterCount: 3,
@@ -106,19 +106,22 @@ Deno.test("masterd switchover makes the named master the leader and prints the d
   assert.equal(typeof document.totalMs, "number");
 });
 
-Deno.test("masterd switchover suggests the nearest name after a typo and lists the standbys, exit code 1", async () => {
-  await using cluster = await startCluster();
-  const [, second, third] = cluster.names;
-  const { code, errors } = await switchover(cluster, "--to", `locahost:${cluster.ports[1]}`);
-  assert.equal(code, 1);
-  assert.deepEqual(errors, [
-    `masterd: locahost:${cluster.ports[1]} is not a standby: did you mean ${second}? ` +
-    `(standbys: ${second}, ${third})`,
-  ]);
-  const { code: jsonCode, out } = await switchover(cluster, "--to", "elsewhere:1", "--json");
-  assert.equal(jsonCode, 1);
-  assert.equal(JSON.parse(out.join("\n")).outcome, "refused");
-});
+fullTest(
+  "masterd switchover suggests the nearest name after a typo and lists the standbys, exit code 1",
+  async () => {
+    await using cluster = await startCluster();
+    const [, second, third] = cluster.names;
+    const { code, errors } = await switchover(cluster, "--to", `locahost:${cluster.ports[1]}`);
+    assert.equal(code, 1);
+    assert.deepEqual(errors, [
+      `masterd: locahost:${cluster.ports[1]} is not a standby: did you mean ${second}? ` +
+      `(standbys: ${second}, ${third})`,
+    ]);
+    const { code: jsonCode, out } = await switchover(cluster, "--to", "elsewhere:1", "--json");
+    assert.equal(jsonCode, 1);
+    assert.equal(JSON.parse(out.join("\n")).outcome, "refused");
+  },
+);
 
 Deno.test("masterd switchover fails without a leader, without a standby and during another switchover", async () => {
   await using cluster = await startCluster({ masters: 0 });
@@ -144,23 +147,26 @@ Deno.test("masterd switchover fails without a leader, without a standby and duri
   assert.equal(errors.at(-1), "masterd: Another switchover is in progress, to localhost:1");
 });
 
-Deno.test("masterd switchover does not ask a candidate other than masterd to step aside", async () => {
-  await using cluster = await startCluster({ masters: 1 });
-  await using zk = await cluster.connect();
-  const path = `${NAMESPACE}/leader/latch/${candidatePrefix(crypto.randomUUID())}`;
-  await zk.create(path, new TextEncoder().encode("curator"), { mode: "ephemeralSequential" });
-  await queued(zk, 2);
-  await join(cluster, zk, cluster.ports[1]);
-  await queued(zk, 3);
-  const { code, errors } = await switchover(cluster);
-  assert.equal(code, 1);
-  assert.deepEqual(errors, [
-    `masterd: curator is before localhost:${cluster.ports[1]} in the queue, ` +
-    "and is not masterd: it cannot give up its place",
-  ]);
-});
+fullTest(
+  "masterd switchover does not ask a candidate other than masterd to step aside",
+  async () => {
+    await using cluster = await startCluster({ masters: 1 });
+    await using zk = await cluster.connect();
+    const path = `${NAMESPACE}/leader/latch/${candidatePrefix(crypto.randomUUID())}`;
+    await zk.create(path, new TextEncoder().encode("curator"), { mode: "ephemeralSequential" });
+    await queued(zk, 2);
+    await join(cluster, zk, cluster.ports[1]);
+    await queued(zk, 3);
+    const { code, errors } = await switchover(cluster);
+    assert.equal(code, 1);
+    assert.deepEqual(errors, [
+      `masterd: curator is before localhost:${cluster.ports[1]} in the queue, ` +
+      "and is not masterd: it cannot give up its place",
+    ]);
+  },
+);
 
-Deno.test("masterd switchover to a frozen master changes nothing, exit code 75", async () => {
+fullTest("masterd switchover to a frozen master changes nothing, exit code 75", async () => {
   await using cluster = await startCluster();
   const [first, second] = cluster.names;
   cluster.masters.get(cluster.ports[1])!.signal("SIGSTOP");
@@ -179,19 +185,25 @@ Deno.test("masterd switchover to a frozen master changes nothing, exit code 75",
   );
 });
 
-Deno.test("masterd switchover reports no gap if the leader fails instead of handing over", async () => {
-  await using cluster = await startCluster({ masters: 2 });
-  await using zk = await cluster.connect();
-  const [first] = cluster.names;
-  await until(() => zk.exists(`${NAMESPACE}/masterd/history`), (stat) => Boolean(stat?.dataLength));
-  cluster.masters.get(cluster.ports[0])!.signal("SIGSTOP");
-  const output = switchover(cluster, "--json");
-  await until(() => zk.exists(`${NAMESPACE}/masterd/switchover/ready`), Boolean);
-  await evictLeader(zk);
-  const { outcome, gapMs, message } = JSON.parse((await output).out.join("\n"));
-  assert.deepEqual([outcome, gapMs], ["switched", undefined]);
-  assert.match(message, new RegExp(`gap not measured, .*; warning: ${first} did not confirm`));
-});
+fullTest(
+  "masterd switchover reports no gap if the leader fails instead of handing over",
+  async () => {
+    await using cluster = await startCluster({ masters: 2 });
+    await using zk = await cluster.connect();
+    const [first] = cluster.names;
+    await until(
+      () => zk.exists(`${NAMESPACE}/masterd/history`),
+      (stat) => Boolean(stat?.dataLength),
+    );
+    cluster.masters.get(cluster.ports[0])!.signal("SIGSTOP");
+    const output = switchover(cluster, "--json");
+    await until(() => zk.exists(`${NAMESPACE}/masterd/switchover/ready`), Boolean);
+    await evictLeader(zk);
+    const { outcome, gapMs, message } = JSON.parse((await output).out.join("\n"));
+    assert.deepEqual([outcome, gapMs], ["switched", undefined]);
+    assert.match(message, new RegExp(`gap not measured, .*; warning: ${first} did not confirm`));
+  },
+);
 
 Deno.test("masterd switchover rolls back when the new leader's command is not ready in time", async () => {
   await using cluster = await startCluster({
@@ -238,7 +250,7 @@ Deno.test("masterd switchover deletes its request when it is interrupted", async
   assert.equal(await zk.exists(REQUEST), undefined);
 });
 
-Deno.test("masterd switchover leaves no request behind when it is killed", async () => {
+fullTest("masterd switchover leaves no request behind when it is killed", async () => {
   await using cluster = await startCluster();
   await using zk = await cluster.connect();
   const [, second] = cluster.names;

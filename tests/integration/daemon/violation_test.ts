@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { EmbeddedServer } from "../../support/embedded_server.ts";
+import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { TestProcess } from "../../support/process.ts";
 import { until } from "../../support/until.ts";
 import { alive } from "../../support/process_tree.ts";
@@ -31,7 +32,7 @@ async function pidsIn(directory: string): Promise<number[]> {
   return text.trim().split(" ").map(Number);
 }
 
-for (const victim of ["jobmanager", "guard"]) {
+for (const victim of firstOrAll(1, ["jobmanager", "guard"])) {
   Deno.test(`after a violation in the ${victim}, the master exits and a standby takes over`, async () => {
     // The takeover cannot be due to the expiry of the session.
     await using cluster = await twoMasters({ sessionTimeout: "10 min" });
@@ -57,7 +58,7 @@ for (const victim of ["jobmanager", "guard"]) {
   });
 }
 
-Deno.test("after a violation, masterd run exits and its program is killed", async () => {
+fullTest("after a violation, masterd run exits and its program is killed", async () => {
   await using server = await EmbeddedServer.start();
   await using home = await MasterdHome.create({ "command.sh": COMMAND });
   await using run = startViolating(

@@ -7,6 +7,7 @@ import { until } from "../../support/until.ts";
 import { shortOrFull } from "../../support/full_run.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { LocalCluster, SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
+import { zooKeeperKind } from "../../support/zookeeper_kind.ts";
 
 const TICK_MS = 500;
 const NAMESPACE = "/flink/cluster_one";
@@ -23,7 +24,7 @@ function untilStatus(port: number, path: string, status: number): Promise<number
 
 Deno.test("a killed leader is replaced, the worker follows, and the old leader returns as standby", async () => {
   await using cluster = await LocalCluster.create({
-    server: { tickTimeMs: TICK_MS },
+    server: { kind: zooKeeperKind, tickTimeMs: TICK_MS },
     conf: SHORT_SESSION,
   });
   const [first, second] = cluster.ports;
@@ -73,7 +74,7 @@ Deno.test("a stopped leader is replaced before its session could expire", async 
 
 Deno.test("masters survive a restart of ZooKeeper, and one leads again", async () => {
   await using cluster = await LocalCluster.create({
-    server: { tickTimeMs: TICK_MS },
+    server: { kind: zooKeeperKind, tickTimeMs: TICK_MS },
     conf: SHORT_SESSION,
   });
   const [port] = cluster.ports;

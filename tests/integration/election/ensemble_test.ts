@@ -10,7 +10,7 @@ import { shortOrFull } from "../../support/full_run.ts";
 import { Candidate, errorOf, layout, openSession } from "./test_election.ts";
 import { campaignRepeatedly, LeadershipLog } from "./leadership_log.ts";
 
-const ROUNDS = shortOrFull(10, 30);
+const ROUNDS = shortOrFull(6, 30);
 const ROUNDS_PER_CRASH = 6;
 
 /** Kills the server, waits until the others have elected a leader, and restarts it. */

@@ -1,11 +1,14 @@
 import assert from "node:assert/strict";
 import { connect, type Watcher, type ZooKeeper } from "#zookeeper";
 import { delay } from "../../../src/base/async/delay.ts";
+import { fullTest, shortOrFull } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import { apacheTest } from "../../support/zookeeper_kind.ts";
+
+const fullApacheTest = shortOrFull(fullTest, apacheTest);
 
 const TICK_TIME_MS = 2000;
 const SESSION_TIMEOUT_MS = 4000;
@@ -55,7 +58,7 @@ function attachSentAt({ state }: ZooKeeper): number {
 // This assumption of lease.ts needs real servers: the handshake resets the session timeout at the
 // ZooKeeper leader, and any acknowledged write of the connection confirms this. An acknowledged
 // write alone does not reset it: without a handshake, sessions expired half a second earlier.
-apacheTest(
+fullApacheTest(
   "a session lasts for its full timeout from a handshake that a write has confirmed",
   async () => {
     await using ensemble = await ZooKeeperEnsemble.start({

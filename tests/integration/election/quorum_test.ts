@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { ZooKeeper } from "#zookeeper";
 import type { Leadership } from "../../../src/election/leadership.ts";
+import { firstOrAll } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
 import type { ZooKeeperServer } from "../../support/zookeeper_server.ts";
@@ -95,7 +96,7 @@ apacheTest(
     const [follower] = await ensemble.followers();
     const link = ensemble.link(follower!, leader);
     await using reader = await openSession(follower!.address);
-    for (const mode of ["drop", "hold-requests", "hold-replies"] as const) {
+    for (const mode of firstOrAll(1, ["drop", "hold-requests", "hold-replies"] as const)) {
       await t.step(mode, async () => {
         await using first = await candidate("first", follower!.address);
         await using second = await candidate("second", leader.address);

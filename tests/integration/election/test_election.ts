@@ -9,7 +9,6 @@ import { TEST_TIMEOUT_MS, testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { TcpProxy } from "../../support/tcp_proxy.ts";
-import { quickKind } from "../../support/zookeeper_kind.ts";
 
 export const layout = electionLayout("/flink/cluster_one");
 
@@ -31,7 +30,7 @@ export class TestElection implements AsyncDisposable {
   readonly #owned = new AsyncDisposableStack();
 
   static async start(): Promise<TestElection> {
-    const server = await ZooKeeperServer.start({ kind: quickKind });
+    const server = await ZooKeeperServer.startQuick();
     const observer = await openSession(server.address);
     await observer.createPath(layout.latch);
     return new TestElection(server, observer);

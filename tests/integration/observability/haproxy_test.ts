@@ -10,7 +10,7 @@ import { checkFile, SHIPPED_FILE, withCommand } from "./load_balancer.ts";
 import { epochOf, LeaderHistory, outdatedAnswers } from "./leader_history.ts";
 import { PollingClient } from "./polling_client.ts";
 
-const FAILOVERS = shortOrFull(4, 20);
+const FAILOVERS = shortOrFull(2, 20);
 const STATUS = "/api/v1/status";
 
 /**

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { SHORT_SESSION } from "../../support/daemons/local_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { freePort } from "../../support/ports.ts";
 import type { TestProcess } from "../../support/process.ts";
@@ -141,36 +142,39 @@ Deno.test("metrics count storage failures and lost connections", async () => {
   assert.equal(cutOff.has("masterd_session_timeout_seconds"), false);
 });
 
-Deno.test("Prometheus with the shipped files shows the leader, and alerts when there is none", async () => {
-  await using cluster = await stateCluster(SHORT_SESSION);
-  const [first, second] = cluster.ports;
-  const masters: TestProcess[] = [];
-  for (const port of cluster.ports) {
-    masters.push(cluster.master(port));
-    await untilMeasured(port, (now) => now.get("masterd_ready") === 1);
-  }
-  await using prometheus = await PrometheusServer.start([cluster.ports[0], cluster.ports[1]]);
-  const leading =
-    'max by (instance) (masterd_role{state="leader",job="masterd",cluster="cluster_one"})';
-  const instances = [`localhost:${first}`, `localhost:${second}`] as const;
-  await prometheus.untilFound(leading, { [instances[0]]: "1", [instances[1]]: "0" });
-  await prometheus.untilFound("count by (instance) ({__name__=~'masterd_.+'}) > bool 10", {
-    [instances[0]]: "1",
-    [instances[1]]: "1",
-  });
-  const health = await until(
-    () => prometheus.ruleHealth(),
-    (health) => !health.includes("unknown"),
-  );
-  assert.ok(health.length > 10);
-  assert.deepEqual([...new Set(health)], ["ok"]);
-  const firing = 'max by (alertname) (ALERTS{alertstate="firing"})';
-  await prometheus.untilFound(firing, {});
-  await masters[0]!.kill();
-  await prometheus.untilFound(leading, { [instances[1]]: "1" });
-  await masters[1]!.kill();
-  await prometheus.untilFound(firing, { MasterdNoLeader: "1" });
-});
+fullTest(
+  "Prometheus with the shipped files shows the leader, and alerts when there is none",
+  async () => {
+    await using cluster = await stateCluster(SHORT_SESSION);
+    const [first, second] = cluster.ports;
+    const masters: TestProcess[] = [];
+    for (const port of cluster.ports) {
+      masters.push(cluster.master(port));
+      await untilMeasured(port, (now) => now.get("masterd_ready") === 1);
+    }
+    await using prometheus = await PrometheusServer.start([cluster.ports[0], cluster.ports[1]]);
+    const leading =
+      'max by (instance) (masterd_role{state="leader",job="masterd",cluster="cluster_one"})';
+    const instances = [`localhost:${first}`, `localhost:${second}`] as const;
+    await prometheus.untilFound(leading, { [instances[0]]: "1", [instances[1]]: "0" });
+    await prometheus.untilFound("count by (instance) ({__name__=~'masterd_.+'}) > bool 10", {
+      [instances[0]]: "1",
+      [instances[1]]: "1",
+    });
+    const health = await until(
+      () => prometheus.ruleHealth(),
+      (health) => !health.includes("unknown"),
+    );
+    assert.ok(health.length > 10);
+    assert.deepEqual([...new Set(health)], ["ok"]);
+    const firing = 'max by (alertname) (ALERTS{alertstate="firing"})';
+    await prometheus.untilFound(firing, {});
+    await masters[0]!.kill();
+    await prometheus.untilFound(leading, { [instances[1]]: "1" });
+    await masters[1]!.kill();
+    await prometheus.untilFound(firing, { MasterdNoLeader: "1" });
+  },
+);
 
 /** Checks that a leader serves every metric used by an alert. */
 async function assertKnownToRules(port: number): Promise<void> {

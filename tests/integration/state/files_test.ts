@@ -15,7 +15,7 @@ const LISTING =
   "cd data; find . -printf '%p %y %m %U %G\\n' -type f -printf '%p %Ts\\n' -exec cksum {} + | sort";
 
 Deno.test("LeaderFiles", async (t) => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
 
   await t.step("restores contents, owners, modes, deletions and changes of type", async () => {
     await using hosts = await createHosts(server);

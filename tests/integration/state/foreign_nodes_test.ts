@@ -13,7 +13,7 @@ const ENTRIES = `${STATE}/entries`;
 const DIGEST = { user: "masterd", password: "of the test" };
 
 Deno.test("nodes created by other programs are reported and do not affect other entries", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const signal = testTimeout();
   const storage = new MemoryStorage();
   await using master = await StateMaster.start(server.address, { storage, signal });
@@ -60,7 +60,7 @@ Deno.test("nodes created by other programs are reported and do not affect other 
 });
 
 Deno.test("with the ACL `creator`, all nodes are protected, and other masters of the cluster can use them", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const signal = testTimeout();
   const storage = new MemoryStorage();
   const options = { storage, acl: CREATOR_ACL, digest: DIGEST, signal };
@@ -83,7 +83,7 @@ Deno.test("with the ACL `creator`, all nodes are protected, and other masters of
 });
 
 Deno.test("after its ZooKeeper nodes are deleted, a state continues with the next put and the same blobs", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const signal = testTimeout();
   const storage = new MemoryStorage();
   await using master = await StateMaster.start(server.address, { storage, signal });

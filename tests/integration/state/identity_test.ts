@@ -30,7 +30,7 @@ async function get({ store: { reader } }: StateMaster, name: string): Promise<st
 }
 
 Deno.test("a master with a different storage directory reports this and changes nothing", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using directory = new Directory();
   const signal = testTimeout();
   await using former = await StateMaster.start(server.address, {
@@ -68,7 +68,7 @@ Deno.test("a master with a different storage directory reports this and changes 
 });
 
 Deno.test("a moved storage directory is recognized, and an emptied one is rejected", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using directory = new Directory();
   const signal = testTimeout();
   await using master = await StateMaster.start(server.address, {
@@ -96,7 +96,7 @@ Deno.test("clusters with the same name in two ZooKeeper ensembles can share a di
   const signal = testTimeout();
   const masters: StateMaster[] = [];
   for (let count = 0; count < 2; count++) {
-    const server = servers.use(await ZooKeeperServer.start());
+    const server = servers.use(await ZooKeeperServer.startQuick());
     const storage = directory.storage("shared");
     masters.push(servers.use(await StateMaster.start(server.address, { storage, signal })));
   }
@@ -117,7 +117,7 @@ Deno.test("clusters with the same name in two ZooKeeper ensembles can share a di
 });
 
 Deno.test("clusters with different names in one ZooKeeper can share a directory", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using directory = new Directory();
   const signal = testTimeout();
   await using stack = new AsyncDisposableStack();
@@ -135,7 +135,7 @@ Deno.test("clusters with different names in one ZooKeeper can share a directory"
 });
 
 Deno.test("put() fails while the storage directory is missing, and works again once it is back", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using directory = new Directory();
   const signal = testTimeout();
   const storage = directory.storage("one");

@@ -65,7 +65,7 @@ function map(path: string): { bytes: Uint8Array } & Disposable {
 const PUT = "put() { printf $2 | dd of=$1 conv=notrunc status=none; }; cd data;";
 
 Deno.test("files that change during a save", async (t) => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
 
   const cases = [
     ["an overwrite of files that were never saved", 0, "put a 2; echo 2 >z", "a=2 z=2"],

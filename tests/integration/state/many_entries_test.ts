@@ -21,7 +21,7 @@ async function timed<T>(what: string, act: () => Promise<T>): Promise<T> {
 }
 
 Deno.test(`${ENTRIES} entries are listed, recovered, checked and collected`, async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   const path = await Deno.makeTempDir({ prefix: "masterd_state_" });
   await using stack = new AsyncDisposableStack();
   stack.defer(() => Deno.remove(path, { recursive: true }));

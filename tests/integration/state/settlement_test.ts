@@ -37,7 +37,7 @@ function breakNextWrite({ zk }: StateMaster, proxy: TcpProxy, mode: ProxyMode): 
 
 for (const mode of ["hold-replies", "hold-requests"] as const) {
   Deno.test(`put() through a connection that is cut (${mode}) writes once`, async () => {
-    await using server = await ZooKeeperServer.start();
+    await using server = await ZooKeeperServer.startQuick();
     await using proxy = TcpProxy.start({ target: server.address });
     const signal = testTimeout();
     const { storage, master, other } = await setUp(server, proxy, signal);
@@ -77,7 +77,7 @@ for (const mode of ["hold-replies", "hold-requests"] as const) {
 }
 
 Deno.test("put() survives repeated disconnects without losing or repeating a write", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using proxy = TcpProxy.start({ target: server.address });
   const signal = testTimeout();
   const random = randomSource();
@@ -120,7 +120,7 @@ Deno.test("put() survives repeated disconnects without losing or repeating a wri
 });
 
 Deno.test("follow() reports each change across disconnects and a server restart", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await using proxy = TcpProxy.start({ target: server.address });
   const signal = testTimeout();
   const { master, other } = await setUp(server, proxy, signal);

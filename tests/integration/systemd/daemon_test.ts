@@ -74,7 +74,7 @@ Deno.test("a worker reports to systemd whether it has a leader", async () => {
 });
 
 Deno.test("a master is ready for systemd only once ZooKeeper is connected", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.startQuick();
   await server.stop();
   await using masterd = await installation([
     "high-availability: zookeeper",

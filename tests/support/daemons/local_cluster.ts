@@ -49,12 +49,12 @@ export class LocalCluster<Server extends Quorum = ZooKeeperServer> implements As
   /** One for each port, because a client would resume its TLS session of one on the other. */
   #tlsClients: Deno.HttpClient[] = [];
 
-  /** Creates a cluster on a new ZooKeeper server. */
+  /** Creates a cluster on a new ZooKeeper server, by default of `quickKind`. */
   static async create(
     options: LocalClusterOptions & { server?: ZooKeeperServerOptions } = {},
   ): Promise<LocalCluster> {
     const server = { maxSessionTimeoutMs: LONG_SESSION_MS, ...options.server };
-    return await LocalCluster.on(await ZooKeeperServer.start(server), options);
+    return await LocalCluster.on(await ZooKeeperServer.startQuick(server), options);
   }
 
   /** Creates a cluster on this server or ensemble, and disposes of it with the cluster. */

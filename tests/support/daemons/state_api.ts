@@ -3,7 +3,6 @@ import { basename, join } from "node:path";
 import { exchange, type HttpAnswer } from "../../../src/net/http/client/client.ts";
 import type { Bytes } from "../../../src/state/storage/storage.ts";
 import { parseJson } from "../../../src/base/json_document.ts";
-import { quickKind } from "../zookeeper_kind.ts";
 import { LocalCluster, LONG_TICK_MS } from "./local_cluster.ts";
 
 export const TOKEN = "a-token-of-the-whole-cluster";
@@ -18,7 +17,7 @@ export async function stateCluster(
   files: Record<string, string> = {},
 ): Promise<LocalCluster> {
   const cluster = await LocalCluster.create({
-    server: { kind: quickKind, tickTimeMs: TICK_MS },
+    server: { tickTimeMs: TICK_MS },
     conf: `high-availability.storageDir: ${STORAGE_DIR}
 masterd.zookeeper.tick-time: ${conf.includes("session-timeout") ? TICK_MS : LONG_TICK_MS} ms
 masterd.token-file: token
