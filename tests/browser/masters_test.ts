@@ -4,6 +4,7 @@ import { LONG_SESSION_MS, SHORT_SESSION } from "../support/daemons/local_cluster
 import { stateCluster } from "../support/daemons/state_api.ts";
 import { untilHeartbeats } from "../support/prometheus_text.ts";
 import { Chromium } from "./chromium.ts";
+import { fullTest } from "../support/full_run.ts";
 
 Deno.test("the open page of a standby shows the new leader after the old one is killed", async () => {
   // The guard of the command closes the session. With a short one, a stall could end the term before the kill.
@@ -35,40 +36,43 @@ masterd.jobmanager.command: sleep 600
   assert.deepEqual((await recorded(page)).filter((text) => deadIsNext.test(text)), []);
 });
 
-Deno.test("the page of a frozen leader does not say that all is well once another one leads", async () => {
-  await using browser = await Chromium.start();
-  await using cluster = await stateCluster(SHORT_SESSION);
-  await using tabs = new AsyncDisposableStack();
-  const pages = new Map<number, BrowserPage>();
-  for (const port of cluster.ports) {
-    cluster.master(port);
-    await cluster.untilStatus(port, ({ role }) => role === "leader" || role === "standby");
-    pages.set(port, tabs.use(await browser.livePage(`http://localhost:${port}/`)));
-  }
-  // The start of a browser tab can outlast a short session, so either master may lead by now.
-  const promise = /If the master localhost:(\d+) fails, localhost:(\d+) can take over/;
-  const [, ...ports] = promise.exec(
-    await pages.get(cluster.ports[0])!.untilText("#verdict", promise),
-  )!;
-  const [first, second] = ports.map(Number) as [number, number];
-  const [leader, page] = [cluster.masters.get(first)!, pages.get(first)!];
-  await untilHeartbeats(first, second);
-  await record(page);
-  Deno.kill(leader.pid, "SIGSTOP");
-  try {
-    await cluster.untilStatus(second, ({ role }) => role === "leader");
-    await page.untilText("#link", /^Disconnected/);
-  } finally {
-    Deno.kill(leader.pid, "SIGCONT");
-  }
-  await page.untilText("#masters", new RegExp(`^Leads localhost:${second}.*Next in the queue`));
-  const views = await recorded(page);
-  const claim = new RegExp(`(All is well:|Leads|is up on) localhost:${first}`);
-  const thawed = views.findLastIndex((text) => /^Disconnected/.test(text));
-  assert.deepEqual(views.slice(thawed).filter((text) => claim.test(text)), []);
-});
+fullTest(
+  "the page of a frozen leader does not say that all is well once another one leads",
+  async () => {
+    await using browser = await Chromium.start();
+    await using cluster = await stateCluster(SHORT_SESSION);
+    await using tabs = new AsyncDisposableStack();
+    const pages = new Map<number, BrowserPage>();
+    for (const port of cluster.ports) {
+      cluster.master(port);
+      await cluster.untilStatus(port, ({ role }) => role === "leader" || role === "standby");
+      pages.set(port, tabs.use(await browser.livePage(`http://localhost:${port}/`)));
+    }
+    // The start of a browser tab can outlast a short session, so either master may lead by now.
+    const promise = /If the master localhost:(\d+) fails, localhost:(\d+) can take over/;
+    const [, ...ports] = promise.exec(
+      await pages.get(cluster.ports[0])!.untilText("#verdict", promise),
+    )!;
+    const [first, second] = ports.map(Number) as [number, number];
+    const [leader, page] = [cluster.masters.get(first)!, pages.get(first)!];
+    await untilHeartbeats(first, second);
+    await record(page);
+    Deno.kill(leader.pid, "SIGSTOP");
+    try {
+      await cluster.untilStatus(second, ({ role }) => role === "leader");
+      await page.untilText("#link", /^Disconnected/);
+    } finally {
+      Deno.kill(leader.pid, "SIGCONT");
+    }
+    await page.untilText("#masters", new RegExp(`^Leads localhost:${second}.*Next in the queue`));
+    const views = await recorded(page);
+    const claim = new RegExp(`(All is well:|Leads|is up on) localhost:${first}`);
+    const thawed = views.findLastIndex((text) => /^Disconnected/.test(text));
+    assert.deepEqual(views.slice(thawed).filter((text) => claim.test(text)), []);
+  },
+);
 
-Deno.test("a page that is opened later has the current time", async () => {
+fullTest("a page that is opened later has the current time", async () => {
   await using cluster = await stateCluster();
   const [port] = cluster.ports;
   await cluster.leader(port);
@@ -89,37 +93,43 @@ Deno.test("a page that is opened later has the current time", async () => {
   assert.ok(aheadMs < DAY_MS / 2, `${time} is before ${new Date(openedAt).toISOString()}`);
 });
 
-Deno.test("the page shows that the only standby is in maintenance, also during a pause and without a leader", async () => {
-  await using cluster = await stateCluster();
-  const [first, second] = cluster.ports;
-  const leader = await cluster.leader(first);
-  cluster.master(second);
-  await cluster.untilStatus(second, ({ role }) => role === "standby");
-  await using browser = await Chromium.start();
-  await using page = await browser.livePage(`http://localhost:${second}/`);
-  await page.untilText("#verdict", new RegExp(`localhost:${second} can take over`));
-  const ending = new RegExp(`masterd maintenance off localhost:${second}`);
+fullTest(
+  "the page shows that the only standby is in maintenance, also during a pause and without a leader",
+  async () => {
+    await using cluster = await stateCluster();
+    const [first, second] = cluster.ports;
+    const leader = await cluster.leader(first);
+    cluster.master(second);
+    await cluster.untilStatus(second, ({ role }) => role === "standby");
+    await using browser = await Chromium.start();
+    await using page = await browser.livePage(`http://localhost:${second}/`);
+    await page.untilText("#verdict", new RegExp(`localhost:${second} can take over`));
+    const ending = new RegExp(`masterd maintenance off localhost:${second}`);
 
-  await cluster.operate(`maintenance on localhost:${second}`);
-  assert.doesNotMatch(
-    await page.untilText("#verdict", /Planned work.*is in maintenance/),
-    /All is well|`|\dZ/,
-  );
-  assert.match(await page.text("#verdict"), ending);
-  assert.equal(await page.evaluate(`document.querySelectorAll("#verdict .ok").length`), 0);
-  await page.untilText("#switchover-obstacle", /no standby/);
+    await cluster.operate(`maintenance on localhost:${second}`);
+    assert.doesNotMatch(
+      await page.untilText("#verdict", /Planned work.*is in maintenance/),
+      /All is well|`|\dZ/,
+    );
+    assert.match(await page.text("#verdict"), ending);
+    assert.equal(await page.evaluate(`document.querySelectorAll("#verdict .ok").length`), 0);
+    await page.untilText("#switchover-obstacle", /no standby/);
 
-  await cluster.operate("pause");
-  const text = await page.untilText("#verdict", /masterd resume to end the pause/);
-  assert.match(text, ending);
-  assert.equal(text.match(/are paused|is paused/g)?.length, 1, text);
-  await cluster.operate("resume");
+    await cluster.operate("pause");
+    const text = await page.untilText("#verdict", /masterd resume to end the pause/);
+    assert.match(text, ending);
+    assert.equal(text.match(/are paused|is paused/g)?.length, 1, text);
+    await cluster.operate("resume");
 
-  await record(page);
-  await leader.kill();
-  await page.untilText("#verdict", /About maintenance-without-leader/);
-  assert.deepEqual((await recorded(page)).filter((text) => /No master is running/.test(text)), []);
-});
+    await record(page);
+    await leader.kill();
+    await page.untilText("#verdict", /About maintenance-without-leader/);
+    assert.deepEqual(
+      (await recorded(page)).filter((text) => /No master is running/.test(text)),
+      [],
+    );
+  },
+);
 
 /** Keeps every text that the page shows, because some wrong ones would last only for a moment. */
 const RECORDER = `

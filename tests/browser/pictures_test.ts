@@ -1,21 +1,21 @@
 import assert from "node:assert/strict";
 import type { ClusterDocument } from "../../src/api/cluster_document.ts";
-import { firstOrAll } from "../support/full_run.ts";
 import { violationsOf } from "./accessibility.ts";
 import type { BrowserPage } from "./browser_page.ts";
 import { Chromium } from "./chromium.ts";
 import { ClusterServer } from "./cluster_server.ts";
 import { DEGRADED, FAILOVER, HEALTHY, JOURNAL, LARGE, NO_QUORUM } from "./example_clusters.ts";
+import { firstOrAll } from "../support/full_run.ts";
 
 const SITUATIONS: Readonly<Record<string, ClusterDocument>> = {
-  "healthy": HEALTHY,
   "failover": FAILOVER,
+  "large": LARGE,
+  "healthy": HEALTHY,
   "no-quorum": NO_QUORUM,
   "degraded": DEGRADED,
-  "large": LARGE,
 };
 
-for (const [name, cluster] of Object.entries(SITUATIONS)) {
+for (const [name, cluster] of firstOrAll(2, Object.entries(SITUATIONS))) {
   Deno.test(`the page of a cluster that is ${name} fits the window, is accessible and logs no errors`, async () => {
     await using server = new ClusterServer({ ...cluster, switchover: true });
     await using browser = await Chromium.start();

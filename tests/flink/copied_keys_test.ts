@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
+import { fullTest } from "../support/full_run.ts";
 
-Deno.test("start-cluster compares the keys of the hosts before it starts a daemon", async () => {
+fullTest("start-cluster compares the keys of the hosts before it starts a daemon", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using flink = await fakeFlink(server.address, { jobManagers: 1 });
   // With another login, it counts as another host. Its ssh answers only the question about the keys.

@@ -3,6 +3,10 @@ import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
+import { fullStep } from "../support/full_run.ts";
+
+/** Each attempt starts a process. */
+const POLL = { intervalMs: 1000 };
 
 Deno.test("commands say why they cannot act on a Flink", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
@@ -93,7 +97,7 @@ Deno.test("supervised JobManagers", async (test) => {
     await flink.masterd(`switchover ${name} --force`);
     assert.equal((await queue())[0]!.name, name);
   });
-  await test.step("a REST API that denies access is reported", async () => {
+  await fullStep(test, "a REST API that denies access is reported", async () => {
     await flink.write("deny");
     assert.match(await flink.masterd("doctor", 1), /REST API: .* HTTP status 401/);
     await Deno.remove(`${flink.home}/deny`);
@@ -104,10 +108,11 @@ Deno.test("supervised JobManagers", async (test) => {
       await flink.masterd("start-cluster"),
     )!;
     Deno.kill(Number(pid), "SIGKILL");
-    await until(() => flink.masterd("leader"), (text) => text.endsWith(`:${next!.port}`));
+    await until(() => flink.masterd("leader"), (text) => text.endsWith(`:${next!.port}`), POLL);
     await until(
       () => flink.masterd("doctor", 1),
       (text) => text.includes("Run `masterd start-cluster`"),
+      POLL,
     );
   });
 });

@@ -8,6 +8,7 @@ import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
+import { fullStep } from "../support/full_run.ts";
 
 const TOKEN = "0123456789abcdef";
 
@@ -87,25 +88,22 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     const { verdict } = JSON.parse((await get(ports[0]!, "/api/v1/status")).text);
     assert.match(verdict.sentence, /BadException: no memory/);
     // One crash loop ends start-cluster. The other JobManager may still be in its first run, for
-    // which the advice about the firewall is correct.
+    // which the advice about the firewall is correct. The next steps need both loops.
     await until(
-      async (): Promise<FlinkSnapshot> => JSON.parse(await flink.masterd("status --json", 1)),
-      ({ jobManagers }) => jobManagers.every(({ supervisor }) => supervisor?.lastExit),
+      () => flink.masterd("status --json", 1),
+      (text) => text.match(/"crashLoop"/g)?.length === 2,
+      { intervalMs: 1000 },
     );
     assert.doesNotMatch(await flink.masterd("doctor", 1), /firewall/);
     assert.deepEqual([await codes("/live"), await codes("/ready")], [[200, 200], [503, 503]]);
     assert.deepEqual(await codes("/findings/jobs-failed"), [200, 200]);
   });
-  await test.step("the next start has its own options and its own cause", async () => {
+  await fullStep(test, "the next start has its own options and its own cause", async () => {
     await flink.write(
       "bin/jobmanager.sh",
       "#!/bin/sh",
       `echo "Caused by: a.BadException: $(echo "$@" | grep -o try=2)"`,
       "exit 1",
-    );
-    await until(
-      () => flink.masterd("status --json", 1),
-      (text) => text.match(/"crashLoop"/g)?.length === 2,
     );
     const text = await flink.masterd("start-cluster --wait=600 -D try=2", 75);
     assert.match(text, /BadException: try=2/);
@@ -134,7 +132,7 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     }
     await until(() => zk.getChildren(parent), ({ children }) => children.length === 2);
   });
-  await test.step("a JobManager whose node was deleted is restarted", async () => {
+  await fullStep(test, "a JobManager whose node was deleted is restarted", async () => {
     await using zk = await connect(server.address, { signal: AbortSignal.timeout(60_000) });
     const { latch } = electionLayout("/flink/default");
     const standby = async () => {
@@ -151,7 +149,7 @@ Deno.test("the status port of Flink's supervisors", async (test) => {
     await zk.delete(`${latch}/${latchQueue((await zk.getChildren(latch)).children).candidates[1]}`);
     assert.match((await standby()).supervisor!.lastExit!, /^killed after 4 s outside the election/);
   });
-  await test.step("a standby with a directory of its own is not ready", async () => {
+  await fullStep(test, "a standby with a directory of its own is not ready", async () => {
     const { jobManagers }: FlinkSnapshot = JSON.parse(await flink.masterd("status --json"));
     const { port } = jobManagers.find(({ role }) => role === "standby")!;
     await flink.masterd(

@@ -5,6 +5,7 @@ import { FLINK_DAEMONS } from "../../src/flink/distribution.ts";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
 import { freePorts } from "../support/ports.ts";
 import { TestDirectory } from "../support/test_directory.ts";
+import { fullStep } from "../support/full_run.ts";
 
 Deno.test("commands find the daemons after the link to the installation was changed", async (test) => {
   const [port] = freePorts(1);
@@ -44,14 +45,14 @@ Deno.test("commands find the daemons after the link to the installation was chan
     await flink.masterd(`stop-cluster --flink ${link}`);
     assert.equal(await countProcesses(), 0);
   });
-  await test.step("it also stops those that were started through the link", async () => {
+  await fullStep(test, "it also stops those that were started through the link", async () => {
     await pointTo(flink.home);
     await flink.masterd(`start-cluster --flink ${link}`);
     await pointTo(patch!);
     await flink.masterd(`stop-cluster --flink ${link}`);
     assert.equal(await countProcesses(), 0);
   });
-  await test.step("it fails if the old configuration is gone", async () => {
+  await fullStep(test, "it fails if the old configuration is gone", async () => {
     await flink.masterd("start-cluster");
     // With a running job, the command would already fail before it stops the TaskManagers.
     await flink.write("replies.json", JSON.stringify({ "/jobs/overview": { jobs: [] } }));

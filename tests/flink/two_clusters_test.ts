@@ -3,8 +3,9 @@ import { cp } from "node:fs/promises";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
 import { freePorts } from "../support/ports.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
+import { fullTest } from "../support/full_run.ts";
 
-Deno.test("clusters on one ZooKeeper stay apart", async (test) => {
+fullTest("clusters on one ZooKeeper stay apart", async (test) => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using first = await fakeFlink(server.address, { jobManagers: 1 });
   await using second = await fakeFlink(server.address, { jobManagers: 1 });

@@ -7,11 +7,11 @@ import { register } from "../../src/election/registration.ts";
 import { readFailedJobs } from "../../src/flink/failed_jobs.ts";
 import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { readReports } from "../../src/flink/supervisor_report.ts";
-import { shortOrFull } from "../support/full_run.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
+import { fullStep } from "../support/full_run.ts";
 
 const NAMESPACE = "/flink/default";
 
@@ -49,6 +49,7 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     await until(
       () => flink.masterd("logs"),
       (text) => text.includes("the TaskManager has registered"),
+      { intervalMs: 1000 },
     );
     await flink.write("deny");
     await remove(`registered/${resourceId}`);
@@ -76,52 +77,59 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     // The application of the later steps may use the same port.
     await remove(`failed-${leader.port}`);
   });
-  await test.step("a report from before a reboot does not outlast the stop of its daemon", async () => {
-    const reports = await readReports(zk, NAMESPACE, { signal: testTimeout() });
-    const report = reports.find(({ kind }) => kind === "jobmanager")!;
-    const stranger = {
-      ...report,
-      origin: { directories: "other", host: "other", masters: ["other:8081"] },
-    };
-    const pathOf = (name: string): string => `${NAMESPACE}/masterd-supervisors/${name}`;
-    await flink.masterd("stop-cluster");
-    // The session of this test stands for those that have not yet expired.
-    for (const [name, value] of Object.entries({ ...reports, stranger })) {
-      const node = { path: pathOf(name), data: encodeJson(value), acl: OPEN_ACL };
-      await register(zk, node, testTimeout());
-    }
-    assert.match(await flink.masterd("start-cluster", 75), /belongs to another cluster/);
-    // This fails if the daemon with the same name has removed it.
-    await zk.delete(pathOf("stranger"), { signal: testTimeout() });
-    await status();
-    await flink.masterd("stop-cluster");
-    assert.deepEqual(await readReports(zk, NAMESPACE, { signal: testTimeout() }), []);
-    await flink.masterd("start-cluster");
-  });
+  await fullStep(
+    test,
+    "a report from before a reboot does not outlast the stop of its daemon",
+    async () => {
+      const reports = await readReports(zk, NAMESPACE, { signal: testTimeout() });
+      const report = reports.find(({ kind }) => kind === "jobmanager")!;
+      const stranger = {
+        ...report,
+        origin: { directories: "other", host: "other", masters: ["other:8081"] },
+      };
+      const pathOf = (name: string): string => `${NAMESPACE}/masterd-supervisors/${name}`;
+      await flink.masterd("stop-cluster");
+      // The session of this test stands for those that have not yet expired.
+      for (const [name, value] of Object.entries({ ...reports, stranger })) {
+        const node = { path: pathOf(name), data: encodeJson(value), acl: OPEN_ACL };
+        await register(zk, node, testTimeout());
+      }
+      assert.match(await flink.masterd("start-cluster", 75), /belongs to another cluster/);
+      // This fails if the daemon with the same name has removed it.
+      await zk.delete(pathOf("stranger"), { signal: testTimeout() });
+      await status();
+      await flink.masterd("stop-cluster");
+      assert.deepEqual(await readReports(zk, NAMESPACE, { signal: testTimeout() }), []);
+      await flink.masterd("start-cluster");
+    },
+  );
   await test.step("stop-cluster finds a daemon that conf no longer lists", async () => {
     const { pid } = (await taskManager())!;
     await flink.write("conf/workers");
     assert.match(await flink.masterd("stop-cluster"), /Also stopping localhost-0/);
     assert.ok(!existsSync(`/proc/${pid}`));
   });
-  await test.step("the end of an application is announced before its supervisors exit", async () => {
-    await flink.write("conf/masters", `localhost:${flink.ports[0]}`);
-    await flink.masterd("start-cluster --application");
-    await flink.write("exit.new", "163");
-    await Deno.rename(`${flink.home}/exit.new`, `${flink.home}/exit`);
-    await notified(/"severity":"critical".*"finding":"application-ended"/);
-    await until(
-      () => readReports(zk, NAMESPACE, { signal: testTimeout() }),
-      ({ length }) => length === 0,
-    );
-  });
-  await test.step("start-cluster keeps the failed application for job resume", async () => {
+  await fullStep(
+    test,
+    "the end of an application is announced before its supervisors exit",
+    async () => {
+      await flink.write("conf/masters", `localhost:${flink.ports[0]}`);
+      await flink.masterd("start-cluster --application");
+      await flink.write("exit.new", "163");
+      await Deno.rename(`${flink.home}/exit.new`, `${flink.home}/exit`);
+      await notified(/"severity":"critical".*"finding":"application-ended"/);
+      await until(
+        () => readReports(zk, NAMESPACE, { signal: testTimeout() }),
+        ({ length }) => length === 0,
+      );
+    },
+  );
+  await fullStep(test, "start-cluster keeps the failed application for job resume", async () => {
     assert.match(await flink.masterd("start-cluster", 1), /failed for good.*masterd job resume/);
     await flink.write("notified");
     assert.match(await flink.masterd("job resume"), /from \S.*\/chk-1/);
   });
-  if (shortOrFull(true, false)) return;
-  await test.step("a slow upgrade that goes well sends no warning", async () => {
+  await fullStep(test, "a slow upgrade that goes well sends no warning", async () => {
     await notified(/"severity":"ok"/);
     await flink.write("notified");
     await flink.write("slow-savepoint");
@@ -132,7 +140,7 @@ Deno.test("nothing in a Flink cluster stays broken unnoticed", async (test) => {
     await notified(/"severity":"ok"/);
     assert.doesNotMatch(read("notified"), /"severity":"(warning|critical)"|has ended/);
   });
-  await test.step("an upgrade that leaves the job stopped is critical", async () => {
+  await fullStep(test, "an upgrade that leaves the job stopped is critical", async () => {
     await flink.write("silent-savepoint");
     await flink.masterd("job upgrade --timeout 3", 75);
     await notified(/"severity":"critical".*service is down/);

@@ -30,6 +30,7 @@ for (const user of USERS) {
   Deno.test(`the nginx recipe never runs two copies, as ${user}`, () =>
     runFaults({
       name: "nginx",
+      shortFaults: ["kill -9 of the guard", "a frozen daemon"],
       localize: (text, { port }) => text.replaceAll("8080", String(port)),
       load,
     }, user));

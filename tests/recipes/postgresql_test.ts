@@ -29,6 +29,7 @@ function recipe(): Recipe {
   const lastCommit = () => [...client.text.matchAll(/committed ([\d.]+)/g)].at(-1)?.[1] ?? "0";
   return {
     name: "postgresql",
+    shortFaults: ["kill -9 of the command", "kill -9 of daemon and guard"],
     localize: (text, { port, shared }) =>
       text.replaceAll("5432", String(port)).replaceAll("/srv/shared", shared)
         .replaceAll("/usr/lib/postgresql/15/bin", BIN),

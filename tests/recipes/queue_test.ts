@@ -6,6 +6,7 @@ import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { MasterdHome } from "../support/daemons/masterd_home.ts";
 import { requirePrograms } from "../support/programs.ts";
+import { quickKind } from "../support/zookeeper_kind.ts";
 
 requirePrograms(["node"]);
 
@@ -23,7 +24,7 @@ async function call(
 }
 
 Deno.test("the example queue takes its jobs and its log to a hot standby on another host", async () => {
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 2000 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind, tickTimeMs: 2000 });
   const [service, forward, ...web] = freePorts(4).map(String) as [string, string, string, string];
   const replacements: Record<string, string> = {
     "localhost:2181": server.address,

@@ -5,9 +5,9 @@ import { userName } from "../support/hosts/identities.ts";
 import { install, quoted } from "../support/hosts/installation.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
-import { shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { requirePrograms } from "../support/programs.ts";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
 
 requirePrograms(["nginx", "redis-server", "node", "curl", "java", "/usr/lib/postgresql"]);
 
@@ -86,7 +86,8 @@ async function readCommands(name: string): Promise<string[]> {
     .split(/(?<=^\.\/masterd start-cluster .*\n)/m);
 }
 
-for (const [name, { prepare, adapt = String, write = "", verify }] of Object.entries(RECIPES)) {
+for (const [name, recipe] of firstOrAll(1, Object.entries(RECIPES))) {
+  const { prepare, adapt = String, write = "", verify } = recipe;
   Deno.test({
     name: `after the commands in the README of ${name}, each host can take over${whyNot}`,
     ignore: !rights,

@@ -5,7 +5,7 @@ import { freePorts } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { EXPIRING, type TestMaster, twoMasters } from "../support/daemons/two_masters.ts";
 import { asNobody } from "../support/privileges.ts";
-import { firstOrAll } from "../support/full_run.ts";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
 
 const EXAMPLES = resolve(import.meta.dirname!, "../../examples");
 export const IS_ROOT = Deno.uid() === 0;
@@ -19,6 +19,8 @@ export interface Load extends AsyncDisposable {
 
 export interface Recipe {
   name: string;
+  /** The faults for CI. The full run has all. */
+  shortFaults: readonly (keyof typeof FAULTS)[];
   /** Adapts a file of the recipe to a free port and a temporary directory. */
   localize(text: string, place: { port: number; shared: string }): string;
   rootSettings?: string;
@@ -34,7 +36,7 @@ interface Fault {
   repair?: "restart" | ((leader: TestMaster) => Promise<void> | void);
 }
 
-const FAULTS: Record<string, Fault> = {
+const FAULTS = {
   "a switchover": {
     cause: async ({ home }) => {
       const { text } = await until(() => home.run("switchover"), ({ code }) => code !== 1);
@@ -65,7 +67,7 @@ const FAULTS: Record<string, Fault> = {
     cause: ({ link }) => link.setMode("drop"),
     repair: ({ link }) => link.setMode("pass"),
   },
-};
+} satisfies Record<string, Fault>;
 
 /** Lets every failure of the command move it to the other master. */
 const MOVES = ["restart-attempts=1", "stable-after=1 h", "cool-down=100 ms"]
@@ -96,7 +98,9 @@ export async function runFaults(recipe: Recipe, user: string): Promise<void> {
   leader.start(prefix, ...MOVES);
   await leader.becomes("leader");
   standby.start(prefix, ...MOVES);
-  for (const [name, { cause, repair }] of Object.entries(FAULTS)) {
+  const faults: Record<string, Fault> = FAULTS;
+  for (const name of shortOrFull<readonly string[]>(recipe.shortFaults, Object.keys(faults))) {
+    const { cause, repair } = faults[name]!;
     await standby.becomes("standby");
     // A leader restarts its command if the standby is still cooling down.
     await cluster.bothQueued(RANKS.recovering);

@@ -3,12 +3,12 @@ import { delay } from "../../src/base/async/delay.ts";
 import { freePort } from "../support/ports.ts";
 import { until } from "../support/until.ts";
 import { filesCluster } from "../support/daemons/files_cluster.ts";
-import { shortOrFull } from "../support/full_run.ts";
 import { requirePrograms } from "../support/programs.ts";
+import { shortOrFull } from "../support/full_run.ts";
 
 requirePrograms(["redis-server"]);
 
-const OPERATIONS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(6, 20));
+const OPERATIONS = Number(Deno.env.get("ROUNDS") ?? shortOrFull(4, 20));
 
 /** Adds numbers to a set until it is disposed of, and remembers those that Redis has acknowledged. */
 function startWriter(port: number): AsyncDisposable & { acknowledged: string[] } {

@@ -13,6 +13,7 @@ import { EXAMPLE, Installation } from "../../support/command_line.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { open } from "../../support/zookeeper_clients.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 const NONE = new Uint8Array();
 const LEADER = {
@@ -57,7 +58,7 @@ async function addEphemeral(zk: ZooKeeper, path: string, data?: Uint8Array): Pro
 }
 
 Deno.test("two installations share a ZooKeeper, and stopping one does not affect the other", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const one = await master(server, "/cluster_one");
   await using _homeOfOne = one.home;
   const two = await master(server, "/team/two");
@@ -108,7 +109,7 @@ Deno.test("two installations share a ZooKeeper, and stopping one does not affect
 });
 
 Deno.test("clusters lists other nodes below the root, and finds clusters below a chroot", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   await using zk = await open(server.address);
   await zk.create("/chroot", NONE, { signal: testTimeout() });
   assert.deepEqual(await clusters(`${server.address}/chroot`), {
@@ -146,7 +147,7 @@ Deno.test("clusters lists other nodes below the root, and finds clusters below a
 });
 
 Deno.test("clusters reports nodes that it may not read, and reads them with authorization", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const authentications = [digestAuthentication("masterd", "secret")];
   await using owner = await open(server.address, { authentications });
   const acl = CREATOR_ACL;
@@ -170,7 +171,7 @@ Deno.test("clusters reports nodes that it may not read, and reads them with auth
 });
 
 Deno.test("clusters reports that a huge tree was searched only partly, and finds clusters near its root", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   await using zk = await open(server.address);
   await addNodes(zk, "/flink/cluster_one/masterd/masters", "/flink/big");
   for (let start = 0; start < 6000; start += 1000) {

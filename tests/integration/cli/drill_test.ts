@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
-import { runStatus, workerCluster } from "../../support/daemons/status.ts";
+import { runStatus } from "../../support/daemons/status.ts";
 import { type LocalCluster, SHORT_SESSION_MS } from "../../support/daemons/local_cluster.ts";
+import { quickCluster } from "./quick_cluster.ts";
+import { fullTest } from "../../support/full_run.ts";
 
 const ALLOWED = "masterd.zookeeper.tick-time: 500 ms\nmasterd.drill.allowed: true\n";
 
@@ -11,7 +13,7 @@ async function drill(cluster: LocalCluster, ...args: string[]) {
 }
 
 Deno.test("drill --rounds runs that many switchovers and measures the gap of each", async () => {
-  await using cluster = await workerCluster({ conf: ALLOWED });
+  await using cluster = await quickCluster({ conf: ALLOWED });
   const [first, second] = cluster.names;
   await cluster.start();
   assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
@@ -25,8 +27,8 @@ Deno.test("drill --rounds runs that many switchovers and measures the gap of eac
   assert.match(out[3]!, /^3 rounds: median [\d.]+ ms, max [\d.]+ ms$/);
 });
 
-Deno.test("drill --kill kills the leader on this host, and continues when it is back", async () => {
-  await using cluster = await workerCluster({
+fullTest("drill --kill kills the leader on this host, and continues when it is back", async () => {
+  await using cluster = await quickCluster({
     sessionTimeout: `${SHORT_SESSION_MS} ms`,
     conf: ALLOWED,
   });
@@ -44,7 +46,7 @@ Deno.test("drill --kill kills the leader on this host, and continues when it is 
 });
 
 Deno.test("drill changes nothing if it is not allowed or the cluster is not healthy", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const forbidden = await drill(cluster);
   assert.equal(forbidden.code, 1);
   assert.match(forbidden.errors.join(), /Drills are disabled: .* masterd\.drill\.allowed: true/);
@@ -55,8 +57,8 @@ Deno.test("drill changes nothing if it is not allowed or the cluster is not heal
   assert.equal((await drill(cluster, "--kill", "--to", "a:1")).code, 64);
 });
 
-Deno.test("drill leaves a leader behind when it is interrupted", async () => {
-  await using cluster = await workerCluster({ conf: ALLOWED });
+fullTest("drill leaves a leader behind when it is interrupted", async () => {
+  await using cluster = await quickCluster({ conf: ALLOWED });
   await cluster.start();
   assert.equal((await runStatus(cluster, "--wait", "60")).code, 0);
   const drilling = cluster.home.start("drill", "--rounds", "1000");

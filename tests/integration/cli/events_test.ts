@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { untilHeartbeats } from "../../support/prometheus_text.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
-import { workerCluster } from "../../support/daemons/status.ts";
+import { quickCluster } from "./quick_cluster.ts";
 
 Deno.test("masterd events --follow continues with the next leader, and history shows the cause", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const [first, second] = cluster.names;
   const session = `${cluster.home.homeDir}/session`;
   const leader = cluster.home.startBy(["env", `MASTERD_SESSION_FILE=${session}`], ...[
@@ -55,7 +55,7 @@ Deno.test("masterd events --follow continues with the next leader, and history s
 });
 
 Deno.test("masterd history and events report an empty history, a missing leader and invalid arguments", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const { run } = { run: (...args: string[]) => cluster.home.run(...args) };
   assert.deepEqual(await run("history"), {
     code: 0,

@@ -4,10 +4,11 @@ import { encodeClaim, readClaims } from "../../../src/election/claims.ts";
 import { electionLayout } from "../../../src/election/layout.ts";
 import { Installation } from "../../support/command_line.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 Deno.test("an operator settles claims without a leader, unless their master answers", async () => {
   const signal = AbortSignal.timeout(120_000);
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   await using zk = await connect(server.address, { signal });
   // The answer of the claim's master to a question that is signed without its tokens.
   let status = 403;

@@ -4,6 +4,7 @@ import { clusterConf, MasterdHome, PUBLISHED } from "../../support/daemons/maste
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../support/zookeeper_ensemble.ts";
+import { fullStep } from "../../support/full_run.ts";
 
 // Each address of this machine stands for a host. A to C have a ZooKeeper server, and C is a witness.
 const [A, B, C, D] = ["127.0.0.1", "127.0.0.2", "127.0.0.3", "127.0.0.4"];
@@ -77,7 +78,7 @@ Deno.test("maintenance and the quorum", async (test) => {
     await two.maintenance(`off ${C}`);
   });
 
-  await test.step("a master that is named with its port stands for its host", async () => {
+  await fullStep(test, "a master that is named with its port stands for its host", async () => {
     assertApproved(await one.maintenance(`on ${one.masterOn(B)}`));
     assertRefused(await one.maintenance(`on ${C}`), /`masterd maintenance off 127.0.0.2 --all`/);
     await one.maintenance(`off ${B} --all`);
@@ -106,26 +107,30 @@ Deno.test("maintenance and the quorum", async (test) => {
     await one.maintenance(`off ${C}`);
   });
 
-  await test.step("--wait needs the server of the host, and a master that has been away", async () => {
-    const late = await one.maintenance(`off ${B} --wait 1`);
-    assert.match(
-      late.message,
-      /nothing was changed: waited 1 s for the ZooKeeper server 127.0.0.2/,
-    );
-    assert.equal(late.code, 75);
-    await serverOfB.restart();
-    const waiting = one.home.start("maintenance", "off", B, "--all", "--wait", "300");
-    await waiting.waitForLine(`waiting for a reboot of ${B}`);
-    await masterOfB.stop();
-    await waiting.waitForLine(`waiting for the master of /one on ${B}`);
-    assert.deepEqual(await one.inMaintenance(), [B]);
-    masterOfB = one.start(B);
-    assert.equal((await waiting.ends()).code, 0, waiting.text);
-    assert.doesNotMatch(waiting.text, /no reboot|no master/);
-    assert.deepEqual(await one.inMaintenance(), []);
-  });
+  await fullStep(
+    test,
+    "--wait needs the server of the host, and a master that has been away",
+    async () => {
+      const late = await one.maintenance(`off ${B} --wait 1`);
+      assert.match(
+        late.message,
+        /nothing was changed: waited 1 s for the ZooKeeper server 127.0.0.2/,
+      );
+      assert.equal(late.code, 75);
+      await serverOfB.restart();
+      const waiting = one.home.start("maintenance", "off", B, "--all", "--wait", "300");
+      await waiting.waitForLine(`waiting for a reboot of ${B}`);
+      await masterOfB.stop();
+      await waiting.waitForLine(`waiting for the master of /one on ${B}`);
+      assert.deepEqual(await one.inMaintenance(), [B]);
+      masterOfB = one.start(B);
+      assert.equal((await waiting.ends()).code, 0, waiting.text);
+      assert.doesNotMatch(waiting.text, /no reboot|no master/);
+      assert.deepEqual(await one.inMaintenance(), []);
+    },
+  );
 
-  await test.step("the host of the only server gets a warning", async () => {
+  await fullStep(test, "the host of the only server gets a warning", async () => {
     const single = `-Dhigh-availability.zookeeper.quorum=${ensemble.servers[0]!.address}`;
     const result = await one.maintenance(`on ${A} ${single}`);
     assertApproved(result, true);

@@ -11,6 +11,7 @@ import { freePort } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { open } from "../../support/zookeeper_clients.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 const { signal } = new AbortController();
 const REMOTE = encodeJson({
@@ -49,7 +50,7 @@ Deno.test("an unreachable ZooKeeper blocks no operation", async () => {
 });
 
 Deno.test("OperationLock", async ({ step }) => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   await using zk = await open(server.address);
   const { namespace, path, take } = await clusterAt(server.address);
 

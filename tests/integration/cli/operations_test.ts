@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
-import { workerCluster } from "../../support/daemons/status.ts";
 import type { LocalCluster } from "../../support/daemons/local_cluster.ts";
+import { quickCluster } from "./quick_cluster.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 /** The files of the state by their paths below storageDir. */
 async function stateFiles(cluster: LocalCluster): Promise<string[]> {
@@ -15,7 +16,7 @@ async function stateFiles(cluster: LocalCluster): Promise<string[]> {
 }
 
 Deno.test("docs/troubleshooting.md: state can be restored from storageDir after ZooKeeper loses all data", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const { homeDir } = cluster.home;
   const { leader, standby, worker } = await cluster.start();
   for (const text of ["old", "new"]) {
@@ -25,7 +26,7 @@ Deno.test("docs/troubleshooting.md: state can be restored from storageDir after 
   for (const daemon of [worker, standby, leader]) await daemon.stop();
   const before = await stateFiles(cluster);
 
-  await using empty = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using empty = await ZooKeeperServer.start({ kind: quickKind });
   const conf = `${homeDir}/conf/flink-conf.yaml`;
   const text = await Deno.readTextFile(conf);
   await Deno.writeTextFile(conf, text.replace(cluster.server.address, empty.address));

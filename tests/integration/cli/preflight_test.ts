@@ -4,6 +4,7 @@ import { freePort, freePorts } from "../../support/ports.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { clusterConf, MasterdHome } from "../../support/daemons/masterd_home.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 const PUBLISHED = (line: string) => line.includes("leader address published");
 
@@ -27,7 +28,7 @@ async function checkConfig(home: MasterdHome, ...args: string[]) {
 }
 
 Deno.test("check-config --online and the master's log report a missing chroot", async () => {
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const { home, master } = await createHome(`${server.address}/apps/one`, "");
   await using _ = home;
   const running = master();
@@ -95,7 +96,7 @@ jobmanager.rpc.port: ${freePort()}
 });
 
 Deno.test("check-config rejects a command that no leader can run", async () => {
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const { home, master } = await createHome(
     server.address,
     "masterd.jobmanager.command: bin/serve --port 1\nmasterd.jobmanager.ready: 'exec: ready'\n",
@@ -171,7 +172,7 @@ Deno.test("check-config rejects every file with which a daemon would exit", asyn
 });
 
 Deno.test("a master without a command reports this in its log, in status and in doctor", async () => {
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const { home, master } = await createHome(server.address, "", { "conf/workers": "" });
   await using _ = home;
   const running = master();
@@ -190,7 +191,7 @@ Deno.test("a master without a command reports this in its log, in status and in 
 });
 
 Deno.test("check-config --online and the master's log report a session that shortens the stop", async () => {
-  await using server = await ZooKeeperServer.start({ tickTimeMs: 500 });
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const { home, master } = await createHome(
     server.address,
     `high-availability.zookeeper.client.session-timeout: 60 s

@@ -5,6 +5,7 @@ import { freePorts } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome, PUBLISHED } from "../../support/daemons/masterd_home.ts";
+import { fullStep } from "../../support/full_run.ts";
 
 // Two names of this machine stand for two hosts.
 const [A, B] = ["localhost", "127.0.0.1"];
@@ -50,7 +51,9 @@ Deno.test("several services on the same hosts", async (test) => {
     return text;
   };
   const untilCheck = (expected: number) =>
-    until(() => one.home.run("clusters", "--check"), ({ code }) => code === expected);
+    until(() => one.home.run("clusters", "--check"), ({ code }) => code === expected, {
+      intervalMs: 1000,
+    });
   const leaders = async () =>
     [...(await masterd(0, "clusters")).matchAll(/http:\/\/([^:]+)/g)].map(([, host]) => host);
 
@@ -71,7 +74,7 @@ Deno.test("several services on the same hosts", async (test) => {
     await masterd(64, `maintenance on ${A}:1 --all`);
   });
 
-  await test.step("--all does not recommend --force after a failed validation", async () => {
+  await fullStep(test, "--all does not recommend --force after a failed validation", async () => {
     await Deno.writeTextFile(`${two.home.homeDir}/invalid`, "");
     const text = await masterd(1, `maintenance on ${A} --all`);
     await Deno.remove(`${two.home.homeDir}/invalid`);
@@ -101,7 +104,7 @@ Deno.test("several services on the same hosts", async (test) => {
     await untilCheck(0);
   });
 
-  await test.step("--check follows the worst service", async () => {
+  await fullStep(test, "--check follows the worst service", async () => {
     await masterd(0, "pause");
     await masterd(0, `maintenance on ${A}`, two);
     await two.standby.stop();

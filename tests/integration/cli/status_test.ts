@@ -6,13 +6,16 @@ import { PlainHttpServer } from "../../support/plain_http_server.ts";
 import { until } from "../../support/until.ts";
 import { SilentServer } from "../../support/silent_server.ts";
 import { runStatus, statusJson } from "../../support/daemons/status.ts";
+import { fullTest } from "../../support/full_run.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 const MASTERS = "/flink/cluster_one/masterd/masters";
 
 /** With the default timeouts for sessions and workers, which no stall of a busy machine exceeds. */
 function clusterWithWorker(options: LocalClusterOptions = {}): Promise<LocalCluster> {
   const conf = "cluster.registration.error-delay: 50 ms\n";
-  return LocalCluster.create({ files: { "conf/workers": "localhost\n" }, conf, ...options });
+  const files = { "conf/workers": "localhost\n" };
+  return LocalCluster.create({ server: { kind: quickKind }, files, conf, ...options });
 }
 
 Deno.test("status follows a cluster from its start to its end", async ({ step }) => {
@@ -104,28 +107,31 @@ Deno.test("status follows a cluster from its start to its end", async ({ step })
   );
 });
 
-Deno.test("status finds masters without a fixed port, and masters missing from conf/masters", async () => {
-  await using cluster = await clusterWithWorker({ masters: () => "localhost:0\nlocalhost:0\n" });
-  for (const _ of [1, 2]) cluster.master(0);
-  cluster.worker();
-  const { code, masters, problems } = await statusJson(cluster, "--wait", "60");
-  assert.deepEqual([code, problems], [0, []]);
-  assert.deepEqual(masters.map(({ isListed, isRegistered }) => [isListed, isRegistered]), [
-    [true, true],
-    [true, true],
-  ]);
-  assert.ok(masters.every(({ port }) => port !== 0) && masters[0]?.port !== masters[1]?.port);
-  const roles = await runStatus(cluster, "--roles");
-  assert.deepEqual(roles.out.map((line) => line.replace(/leader|standby/, "role")), [
-    "localhost\t0\trole",
-    "localhost\t0\trole",
-  ]);
+fullTest(
+  "status finds masters without a fixed port, and masters missing from conf/masters",
+  async () => {
+    await using cluster = await clusterWithWorker({ masters: () => "localhost:0\nlocalhost:0\n" });
+    for (const _ of [1, 2]) cluster.master(0);
+    cluster.worker();
+    const { code, masters, problems } = await statusJson(cluster, "--wait", "60");
+    assert.deepEqual([code, problems], [0, []]);
+    assert.deepEqual(masters.map(({ isListed, isRegistered }) => [isListed, isRegistered]), [
+      [true, true],
+      [true, true],
+    ]);
+    assert.ok(masters.every(({ port }) => port !== 0) && masters[0]?.port !== masters[1]?.port);
+    const roles = await runStatus(cluster, "--roles");
+    assert.deepEqual(roles.out.map((line) => line.replace(/leader|standby/, "role")), [
+      "localhost\t0\trole",
+      "localhost\t0\trole",
+    ]);
 
-  cluster.master(cluster.ports[0]);
-  const third = await until(() => statusJson(cluster), ({ masters }) => masters.length === 3);
-  assert.equal(third.code, 1);
-  assert.equal(third.masters.find(({ isListed }) => !isListed)?.remark, "not in conf/masters");
-});
+    cluster.master(cluster.ports[0]);
+    const third = await until(() => statusJson(cluster), ({ masters }) => masters.length === 3);
+    assert.equal(third.code, 1);
+    assert.equal(third.masters.find(({ isListed }) => !isListed)?.remark, "not in conf/masters");
+  },
+);
 
 Deno.test("status reports false leaders and silent masters, and ignores nodes of other programs", async () => {
   const liar = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: falseStatus() }));

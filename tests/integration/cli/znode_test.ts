@@ -6,12 +6,13 @@ import { doctorFinds } from "../../support/daemons/doctor.ts";
 import { PUBLISHED } from "../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../support/daemons/status.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
+import { quickCluster } from "./quick_cluster.ts";
 
 const CLUSTER = "/flink/cluster_one";
 const LATCH = `${CLUSTER}/leader/latch`;
 
 Deno.test("znode delete follows the advice of zombie-in-queue, and spares nodes of sessions", async () => {
-  await using cluster = await workerCluster({});
+  await using cluster = await quickCluster();
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   await cluster.master(cluster.ports[0]).waitForLine(PUBLISHED);
   const zombie = `${LATCH}/${candidatePrefix(crypto.randomUUID())}0000009999`;
@@ -26,7 +27,7 @@ Deno.test("znode delete follows the advice of zombie-in-queue, and spares nodes 
 });
 
 Deno.test("znode set-acl repairs wrong-acl, and znode create a missing chroot", async () => {
-  await using cluster = await workerCluster({});
+  await using cluster = await workerCluster();
   const znode = async (...args: string[]) => (await cluster.home.run("znode", ...args)).code;
   const owner = ["-D", "high-availability.zookeeper.client.authorization=digest:ann:secret"];
   assert.equal(await znode("create", LATCH), 0);
@@ -51,7 +52,7 @@ Deno.test("znode set-acl repairs wrong-acl, and znode create a missing chroot", 
 });
 
 Deno.test("znode set-acl refuses an ACL that would lock masterd out", async () => {
-  await using cluster = await workerCluster({});
+  await using cluster = await quickCluster();
   await using zk = await connect(cluster.server.address, { signal: testTimeout() });
   await zk.createPath(LATCH);
   await Deno.writeTextFile(`${cluster.home.homeDir}/conf/workers`, "192.0.2.1\n");

@@ -5,6 +5,7 @@ import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { isStateError } from "../../../src/state/errors.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
+import { quickKind } from "../../support/zookeeper_kind.ts";
 
 const signal = new AbortController().signal;
 
@@ -22,7 +23,7 @@ high-availability.storageDir: state
 }
 
 Deno.test("openStateAccess() finds no entry and no leader in an empty ZooKeeper", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   await using access = await openStateAccess(await configurationFor(server.address), { signal });
   assert.deepEqual(await access.versions("a", { signal }), []);
   const reader = await access.reader({ signal });
@@ -34,7 +35,7 @@ Deno.test("openStateAccess() finds no entry and no leader in an empty ZooKeeper"
 });
 
 Deno.test("openStateAccess() fails when ZooKeeper is unreachable for too long", async () => {
-  await using server = await ZooKeeperServer.start();
+  await using server = await ZooKeeperServer.start({ kind: quickKind });
   const configuration = await configurationFor(server.address);
   await using access = await openStateAccess(configuration, { signal, outageTimeoutMs: 1 });
   assert.ok(!access.lost.aborted);

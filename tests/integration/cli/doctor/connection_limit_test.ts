@@ -4,6 +4,7 @@ import { RawZooKeeper } from "../../../support/raw_zookeeper.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
 import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
+import { firstOrAll } from "../../../support/full_run.ts";
 
 const LIMIT = 5;
 
@@ -18,7 +19,7 @@ async function takeAllConnections(port: number): Promise<Disposable> {
   return clients;
 }
 
-for (const kind of ["apache", "embedded"] as const) {
+for (const kind of firstOrAll(1, ["apache", "embedded"] as const)) {
   Deno.test(`doctor reports that ${kind} ZooKeeper refuses the leader's connection after a restart`, async () => {
     await using server = await ZooKeeperServer.start({
       kind,

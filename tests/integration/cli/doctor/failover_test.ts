@@ -3,6 +3,7 @@ import type { FailoverStatus } from "../../../../src/api/cluster_document.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 import { LocalCluster } from "../../../support/daemons/local_cluster.ts";
 import { until } from "../../../support/until.ts";
+import { quickKind } from "../../../support/zookeeper_kind.ts";
 
 /** Waits until all reports have this state, and returns their common answer. */
 async function commonAnswer(
@@ -17,6 +18,11 @@ async function commonAnswer(
     async () => (await json("clusters")).clusters[0].failover,
     ...cluster.ports.map((port) => async () => (await cluster.document(port)).failover),
   ];
+  // Polling over HTTP starts no process.
+  await until(
+    () => cluster.document(cluster.ports[1]),
+    ({ failover }) => failover?.state === state,
+  );
   const [first, ...others] = await Promise.all(
     readers.map((read) => until(read, (failover) => failover?.state === state)),
   );
@@ -34,6 +40,7 @@ async function commonAnswer(
 
 Deno.test("with the only standby in maintenance, no report promises a failover, and a crash names the remedy", async () => {
   await using cluster = await LocalCluster.create({
+    server: { kind: quickKind },
     conf: "masterd.jobmanager.command: sleep 600\n",
   });
   const { leader } = await cluster.start();
@@ -50,12 +57,12 @@ Deno.test("with the only standby in maintenance, no report promises a failover, 
   await cluster.operate("status");
 
   await leader.kill();
-  const after = await doctorFinds(cluster, "maintenance-without-leader");
-  assert.deepEqual(namesOf(after), ["maintenance-without-leader", "masters-missing"]);
   await until(
     () => cluster.document(cluster.ports[1]),
     ({ verdict }) => verdict.name === "maintenance-without-leader",
   );
+  const after = await doctorFinds(cluster, "maintenance-without-leader");
+  assert.deepEqual(namesOf(after), ["maintenance-without-leader", "masters-missing"]);
   await cluster.operate(/`masterd (maintenance off \S+)`/.exec(after.verdict.advice!)![1]!);
   await cluster.untilStatus(cluster.ports[1], ({ role }) => role === "leader");
 });

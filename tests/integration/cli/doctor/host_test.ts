@@ -7,8 +7,8 @@ import { PlainHttpServer } from "../../../support/plain_http_server.ts";
 import { freePort, freePorts } from "../../../support/ports.ts";
 import { ACCESS_KEY, S3Server, SECRET_KEY } from "../../../support/s3_server.ts";
 import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
-import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
+import { quickCluster } from "../quick_cluster.ts";
 
 function listen(port: number): Deno.Listener {
   return Deno.listen({ hostname: "localhost", port });
@@ -23,7 +23,7 @@ Deno.test("doctor reports a web UI port in use and a full range of RPC ports", a
     hostname: "localhost",
   });
   const masters = ([, port]: readonly number[]) => `localhost:${other.port}\nlocalhost:${port}\n`;
-  await using cluster = await workerCluster({ conf, masters });
+  await using cluster = await quickCluster({ conf, masters });
   const [first, second] = [`localhost:${other.port}`, cluster.names[1]];
   const taken = await doctor(cluster, first);
   assert.equal(taken.verdict.name, "web-ui-port-taken");
@@ -53,7 +53,7 @@ Deno.test("doctor reports a web UI port in use and a full range of RPC ports", a
 });
 
 Deno.test("doctor reports storage that is unreachable or belongs to another cluster", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const away = `high-availability.storageDir=webhdfs://127.0.0.1:${freePort()}/flink`;
   const unreachable = await doctor(cluster, "-D", away);
   assert.ok(namesOf(unreachable).includes("storage-unreachable"));

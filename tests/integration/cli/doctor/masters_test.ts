@@ -10,6 +10,8 @@ import { MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts
 import { runStatus, workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
 import { type LocalCluster, SHORT_SESSION_MS } from "../../../support/daemons/local_cluster.ts";
+import { quickCluster } from "../quick_cluster.ts";
+import { fullTest } from "../../../support/full_run.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 const LAYOUT = electionLayout("/flink/cluster_one");
@@ -62,7 +64,7 @@ Deno.test("doctor distinguishes no master, a healthy cluster, and a leader that 
 });
 
 Deno.test("doctor reports a candidate other than masterd that blocks the queue or leads", async () => {
-  await using cluster = await workerCluster();
+  await using cluster = await quickCluster();
   const [name] = cluster.names;
   await using zk = await session(cluster);
   await zk.createPath(LAYOUT.latch);
@@ -100,31 +102,34 @@ Deno.test("doctor reports a candidate other than masterd that blocks the queue o
   assert.equal(damaged.verdict.name, "leader-unreadable");
 });
 
-Deno.test("doctor, status, check-config and the log report Flink in the queue, and what to do", async () => {
-  await using cluster = await workerCluster();
-  await cluster.leader(cluster.ports[0]);
-  await using zk = await session(cluster);
-  // Like Flink's candidate: a node of Curator's LeaderLatch without data.
-  const node = joinPath(LAYOUT.latch, candidatePrefix(crypto.randomUUID()));
-  const { path } = await zk.create(node, new Uint8Array(), { mode: "ephemeralSequential" });
-  await cluster.master(cluster.ports[1]).waitForLine((line) =>
-    line.includes("high-availability.cluster-id: another program, for example Flink") &&
-    line.includes(path)
-  );
-  const { findings } = await doctorFinds(cluster, "foreign-candidates");
-  const finding = findings.find(({ name }) => name === "foreign-candidates")!;
-  assert.ok(finding.sentence.includes(path), finding.sentence);
-  assert.match(finding.advice!, /give one of them another high-availability\.cluster-id/);
-  assert.match(
-    (await cluster.home.run("status")).text,
-    /warning: Another program, for example Flink/,
-  );
-  const check = await cluster.home.run("check-config", "--online");
-  assert.match(check.text, /cluster-id: another program, for example Flink, uses the ID/);
-});
+fullTest(
+  "doctor, status, check-config and the log report Flink in the queue, and what to do",
+  async () => {
+    await using cluster = await quickCluster();
+    await cluster.leader(cluster.ports[0]);
+    await using zk = await session(cluster);
+    // Like Flink's candidate: a node of Curator's LeaderLatch without data.
+    const node = joinPath(LAYOUT.latch, candidatePrefix(crypto.randomUUID()));
+    const { path } = await zk.create(node, new Uint8Array(), { mode: "ephemeralSequential" });
+    await cluster.master(cluster.ports[1]).waitForLine((line) =>
+      line.includes("high-availability.cluster-id: another program, for example Flink") &&
+      line.includes(path)
+    );
+    const { findings } = await doctorFinds(cluster, "foreign-candidates");
+    const finding = findings.find(({ name }) => name === "foreign-candidates")!;
+    assert.ok(finding.sentence.includes(path), finding.sentence);
+    assert.match(finding.advice!, /give one of them another high-availability\.cluster-id/);
+    assert.match(
+      (await cluster.home.run("status")).text,
+      /warning: Another program, for example Flink/,
+    );
+    const check = await cluster.home.run("check-config", "--online");
+    assert.match(check.text, /cluster-id: another program, for example Flink, uses the ID/);
+  },
+);
 
-Deno.test("doctor reports two clusters with the same ID", async () => {
-  await using cluster = await workerCluster();
+fullTest("doctor reports two clusters with the same ID", async () => {
+  await using cluster = await quickCluster();
   await using other = await MasterdHome.create({
     "conf/flink-conf.yaml": await Deno.readTextFile(`${cluster.home.homeDir}/conf/flink-conf.yaml`),
     "conf/masters": `localhost:${cluster.ports[1]}\n`,
@@ -146,29 +151,32 @@ Deno.test("doctor reports two clusters with the same ID", async () => {
   );
 });
 
-Deno.test("doctor reports a failing command, and its master's cool-down while another leads", async () => {
-  const conf = `masterd.jobmanager.command: ["sleep", "1000"]
+fullTest(
+  "doctor reports a failing command, and its master's cool-down while another leads",
+  async () => {
+    const conf = `masterd.jobmanager.command: ["sleep", "1000"]
 masterd.jobmanager.restart-delay: 50 ms
 masterd.jobmanager.restart-attempts: 3
 masterd.jobmanager.cool-down: 60 s
 `;
-  await using cluster = await workerCluster({ conf });
-  const [first] = cluster.names;
-  const port = String(cluster.ports[0]);
-  const failing = ["-D", 'masterd.jobmanager.command=["sh", "-c", "exit 3"]'];
-  cluster.home.start("jobmanager", "--host", "localhost", "-r", port, ...failing);
-  const alone = await doctorFinds(cluster, "command-failing");
-  assert.match(alone.verdict.sentence, new RegExp(`fails on ${first} \\(.*exit code 3\\)$`));
-  await cluster.leader(cluster.ports[1]);
-  const cooling = await doctorFinds(cluster, "cooling-down", first);
-  assert.equal(cooling.prospect?.name, "cooling-down");
-  assert.ok(!namesOf(cooling).includes("command-failing"));
-});
+    await using cluster = await quickCluster({ conf });
+    const [first] = cluster.names;
+    const port = String(cluster.ports[0]);
+    const failing = ["-D", 'masterd.jobmanager.command=["sh", "-c", "exit 3"]'];
+    cluster.home.start("jobmanager", "--host", "localhost", "-r", port, ...failing);
+    const alone = await doctorFinds(cluster, "command-failing");
+    assert.match(alone.verdict.sentence, new RegExp(`fails on ${first} \\(.*exit code 3\\)$`));
+    await cluster.leader(cluster.ports[1]);
+    const cooling = await doctorFinds(cluster, "cooling-down", first);
+    assert.equal(cooling.prospect?.name, "cooling-down");
+    assert.ok(!namesOf(cooling).includes("command-failing"));
+  },
+);
 
-Deno.test("doctor reports masters of different versions", async () => {
+fullTest("doctor reports masters of different versions", async () => {
   const peer = PlainHttpServer.start(() => Promise.resolve({ status: 200, body: standby() }));
   await using _ = peer;
-  await using cluster = await workerCluster({
+  await using cluster = await quickCluster({
     masters: ([port]) => `localhost:${port}\n127.0.0.1:${peer.port}\n`,
   });
   function standby(): string {

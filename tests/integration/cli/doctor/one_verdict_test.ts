@@ -14,6 +14,7 @@ import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
 import { doctor } from "../../../support/daemons/doctor.ts";
 import { LocalCluster, mastersFile } from "../../../support/daemons/local_cluster.ts";
+import { shortOrFull } from "../../../support/full_run.ts";
 
 /** Three ZooKeeper servers, a leader and a standby. */
 type Cluster = LocalCluster<ZooKeeperEnsemble>;
@@ -201,6 +202,10 @@ const STATES: readonly State[] = [
   }],
 ];
 
+const SHORT_STATES = STATES.filter(([name]) =>
+  ["well", "merged-clusters", "rivals", "no-quorum"].includes(name)
+);
+
 async function get(port: number, path: string): Promise<string> {
   return await (await fetch(`http://localhost:${port}${path}`, { signal: testTimeout() })).text();
 }
@@ -269,7 +274,7 @@ masterd.drift.ignore: masterd.jobmanager.command
   });
   await cluster.leader();
   cluster.master(cluster.ports[1]);
-  for (const state of STATES) {
+  for (const state of shortOrFull<readonly State[]>(SHORT_STATES, STATES)) {
     const [name, , , cause] = state;
     const hasPassed = await t.step(name, async () => {
       await using changes = new Changes(cluster);

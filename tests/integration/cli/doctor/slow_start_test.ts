@@ -4,15 +4,16 @@ import type { Finding } from "../../../../src/diagnosis/rules/finding.ts";
 import { until } from "../../../support/until.ts";
 import type { LocalCluster } from "../../../support/daemons/local_cluster.ts";
 import { PUBLISHED } from "../../../support/daemons/masterd_home.ts";
-import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, namesOf } from "../../../support/daemons/doctor.ts";
+import { quickCluster } from "../quick_cluster.ts";
+import { fullTest } from "../../../support/full_run.ts";
 
 const CHECK = "exec: sh -c 'test -e recovered || { echo still recovering >&2; exit 1; }'";
 const SLOW = "not ready after half of masterd.jobmanager.ready-timeout";
 const ADVICE = /^If .* raise masterd.jobmanager.ready-timeout, and run `masterd apply`/;
 
 async function recoveringCluster(): Promise<LocalCluster> {
-  const cluster = await workerCluster({
+  const cluster = await quickCluster({
     conf: `masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.ready: "${CHECK}"
 masterd.jobmanager.ready-timeout: 1 h
@@ -57,7 +58,7 @@ Deno.test("doctor explains a start that was too slow", async () => {
   assert.match(text, new RegExp(`${second.pid} +applied: masterd.jobmanager.ready-timeout`));
 });
 
-Deno.test("doctor explains a start that is slow", async () => {
+fullTest("doctor explains a start that is slow", async () => {
   await using cluster = await recoveringCluster();
   await writeTimeout(cluster, "16 s");
   // A lone master repeats the start, so a doctor that misses one sees the next.

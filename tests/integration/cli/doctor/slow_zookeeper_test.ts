@@ -15,9 +15,13 @@ import { freePorts } from "../../../support/ports.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
+import { quickKind } from "../../../support/zookeeper_kind.ts";
 
 Deno.test("ZooKeeper answers late", async ({ step }) => {
-  await using server = await ZooKeeperServer.start({ maxSessionTimeoutMs: 60_000 });
+  await using server = await ZooKeeperServer.start({
+    kind: quickKind,
+    maxSessionTimeoutMs: 60_000,
+  });
   await using home = await MasterdHome.create({
     "conf/flink-conf.yaml": clusterConf(server.address, "60 s"),
     "conf/masters": `localhost:${freePorts(1)[0]}\n`,
@@ -88,7 +92,10 @@ Deno.test("ZooKeeper answers late", async ({ step }) => {
 });
 
 Deno.test("a patient caller waits for the session of a server that says that it serves", async () => {
-  await using server = await ZooKeeperServer.start({ maxSessionTimeoutMs: 60_000 });
+  await using server = await ZooKeeperServer.start({
+    kind: quickKind,
+    maxSessionTimeoutMs: 60_000,
+  });
   const { hostname, port } = new URL(`tcp://${server.address}`);
   // The first question for the state follows the start at once, and the second one the failure of the first read.
   let questions = 0;

@@ -9,10 +9,12 @@ import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
 import { clusterConf, MasterdHome, PUBLISHED } from "../../../support/daemons/masterd_home.ts";
 import { workerCluster } from "../../../support/daemons/status.ts";
 import { doctor, doctorFinds, namesOf } from "../../../support/daemons/doctor.ts";
+import { quickCluster } from "../quick_cluster.ts";
+import { fullTest } from "../../../support/full_run.ts";
 
 const TICK = "masterd.zookeeper.tick-time: 500 ms\n";
 
-Deno.test("doctor reports a missing server, and then a lost quorum", async () => {
+fullTest("doctor reports a missing server, and then a lost quorum", async () => {
   await using ensemble = await ZooKeeperEnsemble.start();
   const [port] = freePorts(1) as [number];
   await using home = await MasterdHome.create({
@@ -60,8 +62,8 @@ Deno.test("doctor reports missing ZooKeeper permissions for the election", async
   assert.deepEqual((await zk.getChildren(masters)).children, []);
 });
 
-Deno.test("doctor reports a clock change on a running master", async () => {
-  await using cluster = await workerCluster({
+fullTest("doctor reports a clock change on a running master", async () => {
+  await using cluster = await quickCluster({
     sessionTimeout: `${SHORT_SESSION_MS} ms`,
     conf: TICK,
   });

@@ -6,10 +6,11 @@ import type { TestProcess } from "../../../support/process.ts";
 import { testTimeout } from "../../../support/test_timeout.ts";
 import { until } from "../../../support/until.ts";
 import { ZooKeeperEnsemble } from "../../../support/zookeeper_ensemble.ts";
-import { apacheTest } from "../../../support/zookeeper_kind.ts";
+import { quickKind } from "../../../support/zookeeper_kind.ts";
 import { ZooKeeperServer } from "../../../support/zookeeper_server.ts";
 import { MasterdHome } from "../../../support/daemons/masterd_home.ts";
 import { childrenWithArgument, isAlive } from "../../../support/process_tree.ts";
+import { fullTest } from "../../../support/full_run.ts";
 
 // Far longer than a test waits: only a closed session lets the nodes disappear.
 const SESSIONS = { maxSessionTimeoutMs: 600_000 };
@@ -19,7 +20,7 @@ class Host implements AsyncDisposable {
   readonly #stack = new AsyncDisposableStack();
 
   static async create(): Promise<Host> {
-    const server = await ZooKeeperServer.start(SESSIONS);
+    const server = await ZooKeeperServer.start({ kind: quickKind, ...SESSIONS });
     const zk = await connect(server.address, { signal: testTimeout() });
     return new Host(server, zk, await MasterdHome.create({}));
   }
@@ -80,7 +81,7 @@ Deno.test("masterd run closes the sessions of a killed program, also if it is ki
   }
 });
 
-apacheTest("masterd run closes a session that survived the restart of all servers", async () => {
+fullTest("masterd run closes a session that survived the restart of all servers", async () => {
   await using ensemble = await ZooKeeperEnsemble.start(SESSIONS);
   await using zk = await connect(ensemble.address, { signal: testTimeout() });
   await using home = await MasterdHome.create({});
