@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { rename } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { run } from "../support/login_shell.ts";
 import { freePort } from "../support/ports.ts";
@@ -64,7 +65,7 @@ Deno.test("the certificate reaches a second service, and changes only with the k
   assert.equal(read(second, CERTIFICATE), read(first, CERTIFICATE));
 });
 
-Deno.test("only secure adds HTTPS to a closed cluster, as doctor says, and keeps its key", async () => {
+fullTest("only secure adds HTTPS to a closed cluster, and it keeps the key", async () => {
   await using home = await unpacked();
   const init = `init localhost:${freePort()} --skip-checks --secure --zookeeper-port ${freePort()}`;
   await masterd(home, init);

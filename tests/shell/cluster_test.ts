@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { mkdir, rename, symlink } from "node:fs/promises";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { crash, Installation, lines } from "./installation.ts";
 import { run } from "../support/login_shell.ts";
 import { isAlive } from "../support/process_tree.ts";
@@ -12,7 +13,7 @@ const started = [
   "Starting taskexecutor daemon on host localhost.",
 ];
 
-Deno.test("start-cluster.sh prints the lines of the reference example and starts those daemons", async () => {
+Deno.test("start-cluster.sh prints the lines of the reference example and starts those daemons", async (test) => {
   await using installation = await createInstallation();
   assert.deepEqual(await installation.run("start-cluster.sh"), {
     code: 0,
@@ -23,9 +24,25 @@ Deno.test("start-cluster.sh prints the lines of the reference example and starts
   const workers = await installation.instances("taskexecutor");
   assert.deepEqual(masters.map((master) => master.name), ["localhost-8081", "localhost-8082"]);
   for (const { pid } of [...masters, ...workers]) assert.ok(await isAlive(pid));
+
+  await test.step("stop-cluster.sh stops the workers, then the masters, last started first", async () => {
+    const [first, second] = await installation.instances("standalonesession");
+    const [worker] = await installation.instances("taskexecutor");
+    assert.deepEqual(await installation.run("stop-cluster.sh"), {
+      code: 0,
+      lines: [
+        `Stopping taskexecutor daemon (pid: ${worker!.pid}) on host localhost.`,
+        `Stopping standalonesession daemon (pid: ${second!.pid}) on host localhost.`,
+        `Stopping standalonesession daemon (pid: ${first!.pid}) on host localhost.`,
+      ],
+      errors: "",
+    });
+    assert.deepEqual(await installation.files(installation.path("run")), []);
+    for (const { pid } of [first!, second!, worker!]) assert.ok(!await isAlive(pid));
+  });
 });
 
-Deno.test("start-cluster.sh creates conf from conf.example", async () => {
+fullTest("start-cluster.sh creates conf from conf.example", async () => {
   await using installation = await createInstallation();
   const conf = installation.path("conf");
   await rename(conf, `${conf}.example`);
@@ -34,24 +51,6 @@ Deno.test("start-cluster.sh creates conf from conf.example", async () => {
     lines: started,
     errors: `Created ${conf} from ${conf}.example.\n${NO_QUORUM}`,
   });
-});
-
-Deno.test("stop-cluster.sh stops the workers, then the masters, last started first", async () => {
-  await using installation = await createInstallation();
-  await installation.run("start-cluster.sh");
-  const [first, second] = await installation.instances("standalonesession");
-  const [worker] = await installation.instances("taskexecutor");
-  assert.deepEqual(await installation.run("stop-cluster.sh"), {
-    code: 0,
-    lines: [
-      `Stopping taskexecutor daemon (pid: ${worker!.pid}) on host localhost.`,
-      `Stopping standalonesession daemon (pid: ${second!.pid}) on host localhost.`,
-      `Stopping standalonesession daemon (pid: ${first!.pid}) on host localhost.`,
-    ],
-    errors: "",
-  });
-  assert.deepEqual(await installation.files(installation.path("run")), []);
-  for (const { pid } of [first!, second!, worker!]) assert.ok(!await isAlive(pid));
 });
 
 Deno.test("stop-cluster.sh reports that nothing is running", async () => {
@@ -84,7 +83,7 @@ Deno.test("start-cluster.sh restarts dead daemons and leaves the others running"
   assert.equal((await installation.noted("daemons")).length, 4);
 });
 
-for (const name of ["a home", 'it\'s $(home) "&" `more`']) {
+for (const name of firstOrAll(1, ['it\'s $(home) "&" `more`', "a home"])) {
   Deno.test(`start-cluster.sh works in a directory named ${name}, even through symbolic links`, async () => {
     await using installation = await createInstallation(name);
     const elsewhere = installation.path("else where");
@@ -123,7 +122,7 @@ Deno.test("start-cluster.sh starts one master without high availability", async 
   );
 });
 
-for (const broken of ["flink-conf.yaml", "masters", "workers"]) {
+for (const broken of firstOrAll(1, ["workers", "flink-conf.yaml", "masters"])) {
   Deno.test(`start-cluster.sh starts nothing when ${broken} is invalid`, async () => {
     await using installation = await createInstallation();
     await installation.configure({ [broken]: "rest.port: none\n" });
@@ -147,7 +146,7 @@ Deno.test("start-cluster.sh continues after a daemon fails to start, and exits w
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("start-cluster.sh numbers the workers of a host", async () => {
+fullTest("start-cluster.sh numbers the workers of a host", async () => {
   await using installation = await createInstallation();
   await installation.configure({
     workers: lines("localhost", "127.0.0.1", "localhost"),
@@ -163,13 +162,13 @@ Deno.test("start-cluster.sh numbers the workers of a host", async () => {
 });
 
 for (
-  const [words, given] of [
+  const [words, given] of firstOrAll(1, [
     [
       ["-D", "rest.port=1", "-Dk=a b", "-z", "/two"],
       ["-D", "rest.port=1", "-D", "k=a b", "-D", "high-availability.cluster-id=/two"],
     ],
     [[], []],
-  ]
+  ])
 ) {
   Deno.test(`start-cluster.sh ${words!.join(" ")} passes these properties to all daemons`, async () => {
     await using installation = await createInstallation();
@@ -200,7 +199,7 @@ Deno.test("start-cluster.sh --wait returns the exit code and output of `masterd 
   assert.match(errors, /there are still problems after 1 s\n$/);
 });
 
-Deno.test("start-cluster.sh --wait does not wait for daemons that failed to start", async () => {
+fullTest("start-cluster.sh --wait does not wait for daemons that failed to start", async () => {
   await using installation = await createInstallation();
   const { code, lines } = await installation.run("start-cluster.sh", ["--wait"], {
     environment: { FAKE_DAEMON: "die" },
@@ -210,15 +209,15 @@ Deno.test("start-cluster.sh --wait does not wait for daemons that failed to star
 });
 
 for (
-  const words of [
+  const words of firstOrAll(2, [
+    ["-D", "env.pid.dir=/tmp"],
     ["--wait=0"],
     ["--wait=1s"],
     ["--wait="],
     ["-D"],
     ["-z"],
     ["now"],
-    ["-D", "env.pid.dir=/tmp"],
-  ]
+  ])
 ) {
   Deno.test(`start-cluster.sh refuses ${words.join(" ")}`, async () => {
     await using installation = await createInstallation();

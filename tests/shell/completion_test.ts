@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, mkdir, mkdtemp, rm, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
+import { firstOrAll } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { Installation } from "../support/command_line.ts";
 import { TestProcess } from "../support/process.ts";
@@ -94,9 +95,13 @@ class TypedShell implements AsyncDisposable {
   }
 }
 
-const CASES: [line: string, ...words: string[]][] = [
-  ["masterd lea", "leader"],
+type Case = [line: string, ...words: string[]];
+
+const CASES = firstOrAll<Case>(3, [
   ["masterd leader --wat", "leader", "--watch"],
+  ["masterd drill --to two:", "drill", "--to", "two:8082"],
+  ["masterd state get name data/ch", "state", "get", "name", "data/checkpoint file"],
+  ["masterd lea", "leader"],
   ["masterd state hi", "state", "history"],
   ["masterd state get --vers", "state", "get", "--version"],
   ["masterd state get jo", "state", "get", "jobs.json"],
@@ -104,15 +109,13 @@ const CASES: [line: string, ...words: string[]][] = [
   ["masterd switchover tw", "switchover", "two:8082"],
   ["masterd switchover --to tw", "switchover", "--to", "two:8082"],
   ["masterd switchover --to=on", "switchover", "--to=one:8081"],
-  ["masterd drill --to two:", "drill", "--to", "two:8082"],
   ["masterd status -D masterd.dril", "status", "-D", "masterd.drill.allowed="],
   ["masterd status -Dmasterd.dril", "status", "-Dmasterd.drill.allowed="],
   ["masterd completion fi", "completion", "fish"],
-  ["masterd state get name data/ch", "state", "get", "name", "data/checkpoint file"],
   ["masterd leader -c data/di", "leader", "-c", "data/directory/"],
   ["masterd leader --wait 3 --js", "leader", "--wait", "3", "--json"],
   ["masterd leader --exec cat data/ch", "leader", "--exec", "cat", "data/checkpoint file"],
-];
+]);
 
 Deno.test("bash completes masterd commands and options", async () => {
   await using completions = await Completions.create();

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { chmod, cp, mkdir, readFile, readlink, rm, symlink, writeFile } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { Deployment, exists, modeOf, target } from "./deployment.ts";
 import { unrelatedProcess } from "./installation.ts";
@@ -29,7 +30,7 @@ Deno.test("deploy-cluster.sh converts an existing installation to a version whil
   assert.equal(await target(deployment.on("n1", "current")), "versions/plain");
 });
 
-Deno.test("deploy-cluster.sh does not change an identical plain installation", async () => {
+fullTest("deploy-cluster.sh does not change an identical plain installation", async () => {
   await using deployment = await Deployment.create("n1");
   await cp(deployment.source.home, deployment.on("n1"), { recursive: true });
   const { lines } = await deployment.run();
@@ -59,7 +60,7 @@ Deno.test("deploy-cluster.sh completes a switch that was killed", async () => {
   assert.ok(await exists(on("previous", "masterd")));
 });
 
-Deno.test("deploy-cluster.sh deletes old versions, except running ones", async () => {
+fullTest("deploy-cluster.sh deletes old versions, except running ones", async () => {
   await using deployment = await Deployment.create("n1");
   await deployment.run();
   const first = await readlink(deployment.on("n1", "current"));
@@ -93,7 +94,7 @@ Deno.test("deploy-cluster.sh leaves nothing on a host whose disk is full", async
   assert.equal(await readFile(deployment.path("hosts", "left"), "utf8"), "");
 });
 
-Deno.test("deploy-cluster.sh reports a host without write permission", async () => {
+fullTest("deploy-cluster.sh reports a host without write permission", async () => {
   await using deployment = await Deployment.create("fixed1");
   await mkdir(deployment.on("fixed1"), { recursive: true });
   const outcome = await deployment.run();
@@ -110,7 +111,7 @@ Deno.test("deploy-cluster.sh does not switch to a binary that does not run on th
   assert.ok(!await exists(deployment.on("n1")));
 });
 
-Deno.test("deploy-cluster.sh names both architectures, and leaves a host of another one unchanged", async () => {
+fullTest("deploy-cluster.sh leaves a host of another architecture unchanged", async () => {
   await using deployment = await Deployment.create("n1");
   await deployment.write("masterd", "\x7fELF");
   const outcome = await deployment.run();
@@ -122,7 +123,7 @@ Deno.test("deploy-cluster.sh names both architectures, and leaves a host of anot
   assert.ok(!await exists(deployment.on("n1")));
 });
 
-Deno.test("deploy-cluster.sh does not replace a link to another place", async () => {
+fullTest("deploy-cluster.sh does not replace a link to another place", async () => {
   await using deployment = await Deployment.create("n1");
   await mkdir(deployment.on("n1"), { recursive: true });
   await symlink(deployment.path(), deployment.on("n1", "conf"));
@@ -132,7 +133,7 @@ Deno.test("deploy-cluster.sh does not replace a link to another place", async ()
   assert.equal(await target(deployment.on("n1", "conf")), deployment.path());
 });
 
-Deno.test("deploy-cluster.sh does not break links in the host's conf directory", async () => {
+fullTest("deploy-cluster.sh does not break links in the host's conf directory", async () => {
   await using deployment = await Deployment.create("n1");
   await mkdir(deployment.on("n1", "conf", "more"), { recursive: true });
   const link = deployment.on("n1", "conf", "more", "token");
@@ -149,7 +150,7 @@ Deno.test("deploy-cluster.sh does not break links in the host's conf directory",
   assert.equal((await deployment.run()).code, 0);
 });
 
-Deno.test("deploy-cluster.sh leaves nothing on the hosts when it is interrupted", async () => {
+fullTest("deploy-cluster.sh leaves nothing on the hosts when it is interrupted", async () => {
   await using deployment = await Deployment.create("n1", "slow1");
   const script = deployment.begin();
   await until(() => stagedFiles(deployment), (names) => names.includes("sha256sums"));
@@ -176,7 +177,7 @@ Deno.test("deploy-cluster.sh fails while another deployment is running, but not 
   assert.equal((await deployment.run()).code, 0);
 });
 
-Deno.test("deploy-cluster.sh reports a host that does not respond", async () => {
+fullTest("deploy-cluster.sh reports a host that does not respond", async () => {
   await using deployment = await Deployment.create("slow1");
   const environment = { ...deployment.environment, MASTERD_SSH_TIMEOUT: "1" };
   const outcome = await deployment.source.run("deploy-cluster.sh", [], { environment });

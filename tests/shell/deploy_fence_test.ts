@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { rm } from "node:fs/promises";
 import { EmbeddedServer } from "../support/embedded_server.ts";
 import { standby } from "../support/examples/master_view.ts";
+import { fullTest } from "../support/full_run.ts";
 import { Deployment, exists } from "./deployment.ts";
 import { flinkConf } from "./installation.ts";
 
@@ -29,7 +30,7 @@ Deno.test("deploy-cluster.sh refuses a master without a fence file, and warns of
   assert.match(await outcomeOf(deployment), /^0 \[WARN\] .*fence\/N1.*line 1/);
 });
 
-Deno.test("neither a rollback nor a deployment deletes the fence files of a running master", async () => {
+fullTest("no rollback or deployment deletes the fence files of a running master", async () => {
   await using deployment = await Deployment.create("n1");
   const { source } = deployment;
   await using server = await EmbeddedServer.start();

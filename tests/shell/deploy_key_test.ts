@@ -3,6 +3,7 @@ import { once } from "node:events";
 import { createServer } from "node:tls";
 import { newKey } from "../../src/hosts/secure/new_key.ts";
 import { clusterConf } from "../support/daemons/masterd_home.ts";
+import { fullTest } from "../support/full_run.ts";
 import { freePort } from "../support/ports.ts";
 import { Deployment } from "./deployment.ts";
 
@@ -21,7 +22,7 @@ async function listenWith(key: string, port: number): Promise<AsyncDisposable> {
   return { [Symbol.asyncDispose]: async () => void await once(server.close(), "close") };
 }
 
-Deno.test("while a server runs, deploy-cluster.sh gives hosts no other key than its own", async () => {
+fullTest("deploy-cluster.sh gives hosts no other key than that of a running server", async () => {
   await using deployment = await Deployment.create("n1");
   const [port, old, current] = [freePort(), await newKey(), await newKey()];
   const conf = clusterConf(`127.0.0.1:${port}`, "20 s", "masterd.zookeeper.secure: true\n");

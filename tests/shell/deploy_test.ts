@@ -10,6 +10,7 @@ import {
   symlink,
   writeFile,
 } from "node:fs/promises";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { textLines } from "./installation.ts";
 import { Deployment, exists, isOneFile, modeOf, target } from "./deployment.ts";
 
@@ -84,7 +85,7 @@ Deno.test("deploy-cluster.sh does not overwrite another cluster on a witness", a
   assert.equal((await deploy("mail1", "mail", "--force")).code, 0);
 });
 
-Deno.test("deploy-cluster.sh does not change an up-to-date host", async () => {
+fullTest("deploy-cluster.sh does not change an up-to-date host", async () => {
   await using deployment = await Deployment.create("n1");
   await deployment.run();
   const version = await target(deployment.on("n1", "current"));
@@ -99,19 +100,22 @@ Deno.test("deploy-cluster.sh does not change an up-to-date host", async () => {
   );
 });
 
-Deno.test("deploy-cluster.sh restores a file that was changed on the host, and its mode", async () => {
+fullTest("deploy-cluster.sh restores a changed file of the host, and its mode", async () => {
   await using deployment = await Deployment.create("n1");
   await deployment.run();
   await appendFile(deployment.on("n1", "bin", "config.sh"), "exit 1\n");
   await chmod(deployment.on("n1", "bin", "jobmanager.sh"), 0o644);
   const { lines } = await deployment.run();
   assert.match(lines[1]!, /\.2 \(files sent: 1, /);
-  assert.doesNotMatch(await readFile(deployment.on("n1", "bin", "config.sh"), "utf8"), /exit 1\n$/);
+  assert.doesNotMatch(
+    await readFile(deployment.on("n1", "bin", "config.sh"), "utf8"),
+    /exit 1\n$/,
+  );
   assert.equal(await modeOf(deployment.on("n1", "bin", "jobmanager.sh")), "755");
   assert.equal(await modeOf(deployment.on("n1", "previous", "bin", "jobmanager.sh")), "644");
 });
 
-Deno.test("deploy-cluster.sh --dry-run prints what it would do, and writes nothing", async () => {
+fullTest("deploy-cluster.sh --dry-run prints what it would do, and writes nothing", async () => {
   await using deployment = await Deployment.create("n1", "n2");
   const { source } = deployment;
   await deployment.run();
@@ -153,7 +157,7 @@ const SURPRISES: Record<string, (deployment: Deployment) => Promise<void>> = {
   },
 };
 
-for (const [situation, prepare] of Object.entries(SURPRISES)) {
+for (const [situation, prepare] of firstOrAll(1, Object.entries(SURPRISES))) {
   Deno.test(`deploy-cluster.sh --dry-run predicts the real run if ${situation}`, async () => {
     await using deployment = await Deployment.create("n1");
     await prepare(deployment);
@@ -171,7 +175,7 @@ for (const [situation, prepare] of Object.entries(SURPRISES)) {
   });
 }
 
-Deno.test("deploy-cluster.sh keeps conf files that exist only on the host, but not those from earlier deployments", async () => {
+fullTest("deploy-cluster.sh keeps the host's own conf files, but no deployed ones", async () => {
   await using deployment = await Deployment.create("n1");
   await deployment.write("conf/old", "");
   await deployment.run();
@@ -184,7 +188,7 @@ Deno.test("deploy-cluster.sh keeps conf files that exist only on the host, but n
   assert.ok(await exists(deployment.on("n1", "previous", "conf", "old")));
 });
 
-Deno.test("deploy-cluster.sh --rollback switches every host to the previous version, and back again", async () => {
+fullTest("deploy-cluster.sh --rollback switches every host back, and forth again", async () => {
   await using deployment = await Deployment.create("n1", "n2");
   await deployment.run();
   const first = await target(deployment.on("n1", "current"));
@@ -200,7 +204,7 @@ Deno.test("deploy-cluster.sh --rollback switches every host to the previous vers
   }
 });
 
-Deno.test("deploy-cluster.sh --rollback changes no host if one cannot roll back", async () => {
+fullTest("deploy-cluster.sh --rollback changes no host if one cannot roll back", async () => {
   await using deployment = await Deployment.create("n1", "n2");
   await deployment.run();
   await deployment.write("conf/new", "1\n");
@@ -214,7 +218,7 @@ Deno.test("deploy-cluster.sh --rollback changes no host if one cannot roll back"
   assert.equal(await target(deployment.on("n1", "current")), current);
 });
 
-Deno.test("deploy-cluster.sh --rollback refuses a version that is too old, also with --force", async () => {
+fullTest("deploy-cluster.sh --rollback refuses too old a version, despite --force", async () => {
   await using deployment = await Deployment.create("n1");
   for (const version of ["0.8.0", "0.9.0"]) {
     await deployment.write("masterd", `#!/bin/sh\necho masterd ${version}\n`);
@@ -267,7 +271,7 @@ Deno.test("deploy-cluster.sh needs --force to overwrite a deployment that this h
   }
 });
 
-Deno.test("deploy-cluster.sh copies the manual, and only warns where it cannot", async () => {
+fullTest("deploy-cluster.sh copies the manual, and only warns where it cannot", async () => {
   await using deployment = await Deployment.create("n1", "n2");
   await mkdir(deployment.source.path("docs/reference"), { recursive: true });
   for (const name of ["a.md", "b.md", "reference/c.md"]) {
@@ -285,7 +289,7 @@ Deno.test("deploy-cluster.sh copies the manual, and only warns where it cannot",
   );
 });
 
-Deno.test("deploy-cluster.sh recognizes two names of the same host", async () => {
+fullTest("deploy-cluster.sh recognizes two names of the same host", async () => {
   await using deployment = await Deployment.create("n1", "n1.invalid");
   const outcome = await deployment.run();
   assert.equal(outcome.code, 0);
@@ -294,7 +298,7 @@ Deno.test("deploy-cluster.sh recognizes two names of the same host", async () =>
   assert.ok(["switched from,the installation", "switched from,up to"].includes(results.join()));
 });
 
-Deno.test("deploy-cluster.sh can copy an installation that was itself deployed", async () => {
+fullTest("deploy-cluster.sh can copy an installation that was itself deployed", async () => {
   await using deployment = await Deployment.create("n1");
   const { source } = deployment;
   await mkdir(source.path("versions", "first"), { recursive: true });
@@ -310,7 +314,7 @@ Deno.test("deploy-cluster.sh can copy an installation that was itself deployed",
   assert.ok(await exists(deployment.on("n1", "current", "bin", "config.sh")));
 });
 
-for (const words of [["--unknown"], ["--dry-run", "--rollback"], ["n1"]]) {
+for (const words of firstOrAll(1, [["--dry-run", "--rollback"], ["--unknown"], ["n1"]])) {
   Deno.test(`deploy-cluster.sh refuses ${words.join(" ")}`, async () => {
     await using deployment = await Deployment.create("n1");
     const outcome = await deployment.run(...words);
@@ -337,7 +341,7 @@ Deno.test("deploy-cluster.sh refuses a configuration directory outside the insta
   assert.match(outcome.errors, /the configuration directory is .*elsewhere/);
 });
 
-for (const name of ["line\nbreak", "back\\slash"]) {
+for (const name of firstOrAll(1, ["line\nbreak", "back\\slash"])) {
   Deno.test(`deploy-cluster.sh refuses ${JSON.stringify(name)} as a file name`, async () => {
     await using deployment = await Deployment.create("n1");
     await deployment.write(`conf/${name}`, "");

@@ -3,6 +3,7 @@ import { connect } from "#zookeeper";
 import { encodeRegistration } from "../../src/election/registration.ts";
 import { EmbeddedServer } from "../support/embedded_server.ts";
 import { standby } from "../support/examples/master_view.ts";
+import { fullTest } from "../support/full_run.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { Deployment, exists } from "./deployment.ts";
 import { flinkConf } from "./installation.ts";
@@ -29,7 +30,7 @@ Deno.test("deploy-cluster.sh changes nothing while a master that is too old is r
   assert.equal((await deployment.run()).code, 0);
 });
 
-Deno.test("deploy-cluster.sh asks the masters for their versions if ZooKeeper is silent", async () => {
+fullTest("deploy-cluster.sh asks masters for their versions if ZooKeeper is silent", async () => {
   await using deployment = await Deployment.create("n1");
   const status = standby({ clusterId: "/default" });
   await using master = Deno.serve(

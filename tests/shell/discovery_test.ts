@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { readFile, rename, rm, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
+import { firstOrAll } from "../support/full_run.ts";
 import { rights, unshare, whyNot } from "../support/hosts/namespaces.ts";
 import { until } from "../support/until.ts";
 import { Installation } from "./installation.ts";
@@ -35,7 +36,7 @@ const CHANGES: Record<string, (file: string) => Promise<void>> = {
     rename(file, file.replace(/[^/]+$/, "masterd-77\n77-0123abcd-taskexecutor.pid")),
 };
 
-for (const [what, change] of Object.entries(CHANGES)) {
+for (const [what, change] of firstOrAll(1, Object.entries(CHANGES))) {
   Deno.test(`start and stop find a daemon whose PID file ${what}`, async () => {
     await using installation = await Installation.create("a home");
     await installation.run("taskmanager.sh", ["start"], FIRST);

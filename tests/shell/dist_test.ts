@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { cp, mkdir, mkdtemp, readFile, rm, stat, utimes, writeFile } from "node:fs/promises";
 import { tmpdir } from "node:os";
 import { dirname, join } from "node:path";
+import { fullTest } from "../support/full_run.ts";
 import { lines, textLines } from "./installation.ts";
 import { type Outcome, run } from "../support/login_shell.ts";
 
@@ -122,7 +123,7 @@ async function checkSums(directory: string, file: string): Promise<void> {
   assert.equal(code, 0, errors);
 }
 
-Deno.test("dist.sh packs everything a host needs into one directory, without untracked files", async () => {
+Deno.test("dist.sh packs everything a host needs into one directory, without untracked files", async (test) => {
   await using clone = await Clone.create();
   await clone.write("conf/token", "secret");
   const { code, lines } = await clone.pack();
@@ -152,6 +153,27 @@ Deno.test("dist.sh packs everything a host needs into one directory, without unt
   assert.ok(!names.includes("masterd-1.2.3/conf/"));
   assert.ok(names.every((name) => name.startsWith("masterd-1.2.3/")));
   assert.ok(!names.some((name) => /token|tools|dist/.test(name)));
+
+  await test.step("dist.sh writes checksums of the tarball and of every file in it", async () => {
+    await checkSums(clone.path("dist"), `${ARCHIVE}.sha256`);
+    await clone.tar("-xzf", ARCHIVE);
+    const directory = clone.path("dist/masterd-1.2.3");
+    await checkSums(directory, "SHA256SUMS");
+    const summed = (await textLines(join(directory, "SHA256SUMS"))).map((line) => line.slice(66));
+    const files = (await clone.tar("-tzf", ARCHIVE)).filter((name) => !name.endsWith("/"));
+    const expected = files.map((name) => name.slice("masterd-1.2.3/".length));
+    assert.deepEqual(["SHA256SUMS", ...summed].sort(), expected.sort());
+    assert.equal(await readFile(join(directory, "VERSION"), "utf8"), "1.2.3\n");
+    assert.equal(await readFile(join(directory, "masterd"), "utf8"), "launcher for x86_64\n");
+  });
+
+  await test.step("dist.sh packs the launcher, even if there is an official base", async () => {
+    const read = async (archive: string, name: string) =>
+      (await clone.tar("-xOzf", archive, `masterd-1.2.3/${name}`)).join();
+    assert.equal(await read(ARM64_ARCHIVE, "masterd"), "launcher for aarch64");
+    assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
+    assert.match(await read(ARCHIVE, "third_party/sbom.cdx.json"), /^SBOM of [\d.]+$/);
+  });
 });
 
 Deno.test("dist.sh makes all files owned by root and readable by all, with the time of the commit", async () => {
@@ -169,21 +191,6 @@ Deno.test("dist.sh makes all files owned by root and readable by all, with the t
   assert.ok(programs.some((entry) => entry.endsWith("/bin/start-cluster.sh")));
 });
 
-Deno.test("dist.sh writes checksums of the tarball and of every file in it", async () => {
-  await using clone = await Clone.create();
-  await clone.pack();
-  await checkSums(clone.path("dist"), `${ARCHIVE}.sha256`);
-  await clone.tar("-xzf", ARCHIVE);
-  const directory = clone.path("dist/masterd-1.2.3");
-  await checkSums(directory, "SHA256SUMS");
-  const summed = (await textLines(join(directory, "SHA256SUMS"))).map((line) => line.slice(66));
-  const files = (await clone.tar("-tzf", ARCHIVE)).filter((name) => !name.endsWith("/"));
-  const expected = files.map((name) => name.slice("masterd-1.2.3/".length));
-  assert.deepEqual(["SHA256SUMS", ...summed].sort(), expected.sort());
-  assert.equal(await readFile(join(directory, "VERSION"), "utf8"), "1.2.3\n");
-  assert.equal(await readFile(join(directory, "masterd"), "utf8"), "launcher for x86_64\n");
-});
-
 Deno.test("dist.sh output is reproducible in another directory, at another time, under another umask", async () => {
   await using one = await Clone.create();
   await using other = await Clone.create("with a space");
@@ -196,7 +203,7 @@ Deno.test("dist.sh output is reproducible in another directory, at another time,
   assert.ok(ours!.equals(theirs!));
 });
 
-Deno.test("dist.sh uses SOURCE_DATE_EPOCH as the time of the commit", async () => {
+fullTest("dist.sh uses SOURCE_DATE_EPOCH as the time of the commit", async () => {
   await using clone = await Clone.create();
   await clone.pack({ SOURCE_DATE_EPOCH: "86400" });
   const [first] = await clone.tar("-tvzf", ARCHIVE, "--utc");
@@ -208,16 +215,6 @@ Deno.test("dist.sh builds and packs the binaries with PROGRAM=binary", async () 
   await clone.pack({ PROGRAM: "binary" });
   assert.deepEqual(await clone.calls(), ["x86_64", "aarch64"]);
   assert.equal(lines(...await clone.tar("-xOzf", ARCHIVE, "masterd-1.2.3/masterd")), BINARY);
-});
-
-Deno.test("dist.sh packs the launcher, even if there is an official base", async () => {
-  await using clone = await Clone.create();
-  const read = async (archive: string, name: string) =>
-    (await clone.tar("-xOzf", archive, `masterd-1.2.3/${name}`)).join();
-  assert.equal((await clone.pack()).code, 0);
-  assert.equal(await read(ARM64_ARCHIVE, "masterd"), "launcher for aarch64");
-  assert.equal(await read(ARCHIVE, "masterd"), "launcher for x86_64");
-  assert.match(await read(ARCHIVE, "third_party/sbom.cdx.json"), /^SBOM of [\d.]+$/);
 });
 
 Deno.test("dist.sh signs the checksums with SIGNING_KEY, and leaves no outdated signature", async () => {
@@ -235,7 +232,7 @@ Deno.test("dist.sh signs the checksums with SIGNING_KEY, and leaves no outdated 
   await assert.rejects(stat(clone.path("dist/SHA256SUMS.sig")));
 });
 
-Deno.test("dist.sh fails and leaves nothing if the base is damaged", async () => {
+fullTest("dist.sh fails and leaves nothing if the base is damaged", async () => {
   await using clone = await Clone.create();
   await clone.write("no-base", "1");
   await rm(clone.path("dist/masterd"));
@@ -246,7 +243,7 @@ Deno.test("dist.sh fails and leaves nothing if the base is damaged", async () =>
   assert.deepEqual(left.lines, []);
 });
 
-Deno.test("dist.sh reports uncommitted changes in the package", async () => {
+fullTest("dist.sh reports uncommitted changes in the package", async () => {
   await using clone = await Clone.create();
   assert.equal((await clone.pack()).errors, "");
   await clone.write("conf/masters", lines("other:8081"));

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { appendFile, mkdir, readFile, rm, utimes, writeFile } from "node:fs/promises";
 import { dirname } from "node:path";
+import { fullStep } from "../support/full_run.ts";
 import { Deployment, exists } from "./deployment.ts";
 import { lines } from "./installation.ts";
 import { clusterConf } from "./ssh_cluster.ts";
@@ -55,7 +56,7 @@ Deno.test("a deployment that adds saved files compares the hosts", async (t) => 
     assert.equal(await choice(), "n2:data");
   });
 
-  await t.step("a later path does not inherit that choice", async () => {
+  await fullStep(t, "a later path does not inherit that choice", async () => {
     await put("n1", "key", "one");
     await put("n2", "key", "two");
     await list("same/, data/, key");
@@ -66,19 +67,16 @@ Deno.test("a deployment that adds saved files compares the hosts", async (t) => 
     assert.equal(await choice(), "n1:key");
   });
 
-  await t.step(
-    "a later choice shows the files, and is refused for a host without any",
-    async () => {
-      await list("key");
-      assert.match(await deploy(1, "--files-from", "n2"), /n2 has no files/);
-      assert.match(await deploy(0, "--files-from", "n1"), /uses .*key of n1: 1 file \(3 B\)/);
-      await list("same/, data/, key");
-      await put("n2", "key", "one");
-      await deploy(0, "--files-from", "n2");
-    },
-  );
+  await fullStep(t, "a later choice shows the files, and needs some", async () => {
+    await list("key");
+    assert.match(await deploy(1, "--files-from", "n2"), /n2 has no files/);
+    assert.match(await deploy(0, "--files-from", "n1"), /uses .*key of n1: 1 file \(3 B\)/);
+    await list("same/, data/, key");
+    await put("n2", "key", "one");
+    await deploy(0, "--files-from", "n2");
+  });
 
-  await t.step("paths that are deployed may differ", async () => {
+  await fullStep(t, "paths that are deployed may differ", async () => {
     await put("n2", "same/new", "");
     await appendFile(file, "env.log.max: 3\n");
     await deploy(0);

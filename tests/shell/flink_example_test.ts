@@ -1,6 +1,7 @@
 /** Follows Flink's example as the README and its own page have it, in a copy of the project with free ports. */
 import assert from "node:assert/strict";
 import { cp } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { TestDirectory } from "../support/test_directory.ts";
 import { freePorts } from "../support/ports.ts";
 import { requirePrograms } from "../support/programs.ts";
@@ -103,7 +104,7 @@ function patternOf(shown: string): RegExp {
   return new RegExp(parts.join(".*").replace("50000", "500(?:[01]\\d|2[0-5])"), "s");
 }
 
-Deno.test("the commands of docs/flink-example.md print what the page shows", async () => {
+fullTest("the commands of docs/flink-example.md print what the page shows", async () => {
   await using clone = await Clone.create();
   const blocks = await clone.blocksOf("docs/flink-example.md");
   for (const file of blocks.splice(0, 3)) assert.deepEqual(await clone.lacks(file), []);
@@ -127,7 +128,7 @@ Deno.test("Flink's example in the README starts a cluster that answers", async (
   await clone.follow(commands!.text, '"rpcPort":50000…"role":');
 });
 
-Deno.test("Flink's storageDir without Hadoop gives the cause once, and leaves no daemon", async () => {
+fullTest("a storageDir without Hadoop gives the cause once, and leaves no daemon", async () => {
   await using clone = await Clone.create();
   const storeIn = (place: string) =>
     clone.follow(`sed -i 's|^\\(.*storageDir:\\).*|\\1 ${place}|' ${FILES.yaml}`);
@@ -141,7 +142,7 @@ Deno.test("Flink's storageDir without Hadoop gives the cause once, and leaves no
   await clone.follow("bin/start-cluster.sh --wait");
 });
 
-Deno.test("masters start if only their own environment has Hadoop's configuration", async () => {
+fullTest("masters start if only their own environment has Hadoop's configuration", async () => {
   await using clone = await Clone.create();
   await clone.follow(`
     sed -i 's|^\\(.*storageDir:\\).*|\\1 hdfs:///flink/recovery|' ${FILES.yaml}
@@ -155,7 +156,7 @@ Deno.test("masters start if only their own environment has Hadoop's configuratio
   );
 });
 
-Deno.test("a storage without Hadoop stops no daemon that ran before, even a frozen one", async () => {
+fullTest("a storage without Hadoop stops no earlier daemon, even a frozen one", async () => {
   await using clone = await Clone.create();
   await clone.follow(`
     echo "masterd.cluster.managed: true" >>${FILES.yaml}

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { appendFile, rm, writeFile } from "node:fs/promises";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { Installation, lines } from "./installation.ts";
 import { isAlive } from "../support/process_tree.ts";
@@ -50,7 +51,7 @@ Deno.test("start-cluster.sh takes the ssh user and port from the host's line", a
   ]);
 });
 
-Deno.test("start-cluster.sh calls all hosts in parallel, and prints their output unmixed and in order", async () => {
+fullTest("start-cluster.sh calls hosts in parallel, and prints in their order", async () => {
   const hosts = ["slow1", "node2", "slow3", "slow4"];
   await using cluster = await SshCluster.create({ masters: hosts.map(masterOn) });
   const running = cluster.run("start-cluster.sh");
@@ -65,7 +66,7 @@ Deno.test("start-cluster.sh calls all hosts in parallel, and prints their output
 });
 
 for (const [limit, most] of [["1", 1], ["2", 2]] as const) {
-  Deno.test(`MASTERD_SSH_PARALLEL=${limit} limits the number of parallel calls`, async () => {
+  fullTest(`MASTERD_SSH_PARALLEL=${limit} limits the number of parallel calls`, async () => {
     const hosts = Array.from({ length: 5 }, (_, index) => masterOn(`slow${index}`));
     await using cluster = await SshCluster.create({ masters: hosts });
     const running = cluster.run("start-cluster.sh", [], { MASTERD_SSH_PARALLEL: limit });
@@ -80,12 +81,15 @@ for (const [limit, most] of [["1", 1], ["2", 2]] as const) {
 }
 
 for (
-  const [name, value] of [
-    ["MASTERD_SSH_PARALLEL", "0"],
-    ["MASTERD_SSH_PARALLEL", "x"],
-    ["MASTERD_SSH_PARALLEL", "99999"],
-    ["MASTERD_SSH_TIMEOUT", "1m"],
-  ] as const
+  const [name, value] of firstOrAll(
+    1,
+    [
+      ["MASTERD_SSH_PARALLEL", "0"],
+      ["MASTERD_SSH_PARALLEL", "x"],
+      ["MASTERD_SSH_PARALLEL", "99999"],
+      ["MASTERD_SSH_TIMEOUT", "1m"],
+    ] as const,
+  )
 ) {
   Deno.test(`start-cluster.sh refuses ${name}=${value} before anything is started`, async () => {
     await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
@@ -132,7 +136,7 @@ Deno.test("start-cluster.sh stops an ssh call that takes too long", async () => 
   assert.ok(!await isAlive(call!.pid));
 });
 
-Deno.test("start-cluster.sh prints the last log lines of a daemon that fails on another host", async () => {
+fullTest("start-cluster.sh prints the last log lines of a failed remote daemon", async () => {
   await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
   await cluster.addToProfile("export FAKE_DAEMON=die");
   const { code, errors } = await cluster.run("start-cluster.sh");
@@ -145,14 +149,14 @@ Deno.test("start-cluster.sh prints the last log lines of a daemon that fails on 
 });
 
 for (
-  const [said, result] of [
-    [String.raw`\n\n`, "exit code 9"],
+  const [said, result] of firstOrAll(1, [
     [
       String.raw`mkdir: /x: No space left on device\nbye\n`,
       "exit code 9: mkdir: /x: No space left on device",
     ],
     [String.raw`one\ntwo \000\033`, "exit code 9: two ?"],
-  ]
+    [String.raw`\n\n`, "exit code 9"],
+  ])
 ) {
   Deno.test(`start-cluster.sh finds the cause in the output ${said}`, async () => {
     await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
@@ -174,7 +178,7 @@ Deno.test("start-cluster.sh prints a login shell's output without control charac
   assert.equal(errors, `${NO_QUORUM}node1: no end\n`);
 });
 
-Deno.test("scripts work with login shells that do or do not follow POSIX", async () => {
+fullTest("scripts work with login shells that do or do not follow POSIX", async () => {
   await using cluster = await SshCluster.create({ masters: ["node1", "node2"].map(masterOn) });
   const file = cluster.installation.path("bash-env");
   await writeFile(file, "IFS=:\n");
@@ -188,7 +192,7 @@ Deno.test("scripts work with login shells that do or do not follow POSIX", async
   for (const call of await cluster.calls()) assert.doesNotMatch(call.split(" -- ")[0]!, / -p /);
 });
 
-for (const end of ["exit 0", "exec true"]) {
+for (const end of firstOrAll(1, ["exit 0", "exec true"])) {
   Deno.test(`scripts report a failure when the login profile runs ${end}`, async () => {
     await using cluster = await SshCluster.create({ masters: [masterOn("node1")] });
     await cluster.addToProfile(end);
@@ -203,7 +207,7 @@ for (const end of ["exit 0", "exec true"]) {
   });
 }
 
-Deno.test("start-cluster.sh reports a host without an installation or a binary", async () => {
+fullTest("start-cluster.sh reports a host without an installation or a binary", async () => {
   await using empty = await Installation.create();
   await rm(empty.path("masterd"));
   await using cluster = await SshCluster.create({
@@ -243,12 +247,14 @@ Deno.test("start-cluster.sh starts nothing on a host with another version, but s
   assert.deepEqual(await other.instances("standalonesession"), []);
 });
 
-Deno.test("start-cluster.sh reports a worker that already runs under another name of its host", async () => {
+fullTest("start-cluster.sh reports a worker that runs under another host name", async () => {
   await using cluster = await SshCluster.create({
     masters: ["localhost:8081"],
     workers: ["node1", "NODE1", "10.0.0.1"],
   });
-  const { code, lines } = await cluster.run("start-cluster.sh", [], { MASTERD_SSH_PARALLEL: "1" });
+  const { code, lines } = await cluster.run("start-cluster.sh", [], {
+    MASTERD_SSH_PARALLEL: "1",
+  });
   assert.equal(code, 0);
   assert.ok(lines.includes("node1: Starting taskexecutor daemon on host NODE1."));
   assert.match(
@@ -257,7 +263,7 @@ Deno.test("start-cluster.sh reports a worker that already runs under another nam
   );
 });
 
-for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
+for (const [signal, code] of firstOrAll(1, [["SIGINT", 130], ["SIGTERM", 143]] as const)) {
   Deno.test(`start-cluster.sh stops its ssh calls on ${signal}, and reports the results so far`, async () => {
     await using cluster = await SshCluster.create({
       masters: ["node1", "slow2", "slow3", "slow4"].map(masterOn),
@@ -284,7 +290,7 @@ for (const [signal, code] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
   });
 }
 
-Deno.test("start-cluster.sh stops its local scripts on SIGTERM, but no daemon", async () => {
+fullTest("start-cluster.sh stops its local scripts on SIGTERM, but no daemon", async () => {
   await using cluster = await SshCluster.create({ masters: ["localhost:8081"] });
   const script = cluster.spawn("start-cluster.sh", { FAKE_DAEMON: "never-ready" });
   const [daemon] = await until(
@@ -338,7 +344,7 @@ Deno.test("start-cluster.sh does not let a login profile select another cluster"
   assert.match((await cluster.run("stop-cluster.sh")).lines[0]!, /^node1: Stopping /);
 });
 
-Deno.test("start-cluster.sh warns about another configuration on a host of a managed cluster, and keeps it", async () => {
+fullTest("start-cluster.sh warns of a managed host with another conf, and keeps it", async () => {
   await using other = await Installation.create();
   await using cluster = await SshCluster.create({ masters: ["node1", "node2"].map(masterOn) });
   await cluster.installation.configure({
@@ -352,7 +358,7 @@ Deno.test("start-cluster.sh warns about another configuration on a host of a man
   assert.deepEqual(await other.noted("conf/workers"), ["localhost"]);
 });
 
-Deno.test("start-cluster.sh passes a given configuration directory to other hosts", async () => {
+fullTest("start-cluster.sh passes a given configuration directory to other hosts", async () => {
   await using cluster = await SshCluster.create({ masters: [] });
   await cluster.installation.configure({
     "flink-conf.yaml": clusterConf(),

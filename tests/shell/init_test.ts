@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { appendFile, readFile, rename, writeFile } from "node:fs/promises";
 import { connect } from "#zookeeper";
+import { fullTest } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { freePort } from "../support/ports.ts";
 import { SilentServer } from "../support/silent_server.ts";
@@ -56,7 +57,7 @@ Deno.test("a repeated init keeps the edits of the user", async () => {
   );
 });
 
-Deno.test("a repeated init keeps the protection that it does not name, and prints no secret", async () => {
+fullTest("a repeated init keeps the existing protection, and prints no secret", async () => {
   await using installation = await unpacked();
   const repeat = (...args: string[]) => init(installation, ["--skip-checks", ...args]);
   const file = installation.path("conf", "flink-conf.yaml");
@@ -135,7 +136,7 @@ Deno.test("init refuses a command whose work would outlive it, until a hook ends
   assert.match(checked.errors, /warning: .*does not undo what docker does/);
 });
 
-Deno.test("init suggests a witness for two hosts, and lists one until it is removed", async () => {
+fullTest("init suggests a witness for two hosts, and lists one until it is removed", async () => {
   await using installation = await unpacked();
   const initPair = (...args: string[]) =>
     init(installation, ["--skip-checks", "dark1", "dark2", ...args]);
@@ -180,7 +181,7 @@ Deno.test("init creates tokens once for a new cluster of several hosts, and none
   assert.doesNotMatch(await readFile(conf, "utf8"), /token/);
 });
 
-Deno.test("stop-cluster leaves ZooKeeper running while others use it", async () => {
+fullTest("stop-cluster leaves ZooKeeper running while others use it", async () => {
   await using first = await unpacked();
   await using second = await unpacked();
   const port = freePort();
@@ -259,7 +260,7 @@ Deno.test("init --fence writes private templates, which check-config wants fille
   assert.deepEqual(errors.match(/fence\/dark.*no value/g), ["fence/dark2: line 3 has no value"]);
 });
 
-Deno.test("a repeated init keeps the saved files and the choice of their host", async () => {
+fullTest("a repeated init keeps the saved files and the choice of their host", async () => {
   await using installation = await unpacked();
   const settingsAfter = async (...args: string[]): Promise<string[]> => {
     const { code, errors } = await init(installation, ["--skip-checks", ...args]);

@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
+import { firstOrAll, shortOrFull } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { crash, Installation } from "./installation.ts";
 import { loginEnvironment } from "../support/login_shell.ts";
 import { isAlive } from "../support/process_tree.ts";
 
-for (const end of ["taskmanager.sh stop", "the next start after a crash"]) {
+for (const end of firstOrAll(1, ["taskmanager.sh stop", "the next start after a crash"])) {
   Deno.test(`${end} deletes the ready file of an interrupted start`, async () => {
     await using installation = await Installation.create();
     const script = startedInBackground(installation, { FAKE_DAEMON: "never-ready" });
@@ -31,7 +32,7 @@ for (const end of ["taskmanager.sh stop", "the next start after a crash"]) {
 
 Deno.test("taskmanager.sh stop finds the daemon of a start that was killed", async () => {
   await using installation = await Installation.create();
-  for (let round = 0; round < 5; round++) {
+  for (let round = 0; round < shortOrFull(1, 5); round++) {
     const script = startedInBackground(installation);
     const reader = script.stdout.getReader();
     await reader.read();

@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, readFile, rename, rm, writeFile } from "node:fs/promises";
 import type { ClusterDocument } from "../../src/api/cluster_document.ts";
 import type { NodeStatus } from "../../src/api/status.ts";
+import { fullStep } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
@@ -83,7 +84,7 @@ Deno.test("maintenance and failback in a cluster from init", async (test) => {
     await untilStatus(preferred, ({ role }) => role === "leader");
   });
 
-  await test.step("a switchover waits for a hot standby that is restarting", async () => {
+  await fullStep(test, "a switchover waits for a hot standby that is restarting", async () => {
     const { command } = await untilStatus(other, ({ command }) => command?.kind === "standby");
     const broken = installation.path(`broken${other}`);
     await writeFile(broken, "");
@@ -95,7 +96,7 @@ Deno.test("maintenance and failback in a cluster from init", async (test) => {
     await untilStatus(preferred, ({ role }) => role === "leader");
   });
 
-  await test.step("a switchover refuses a master that cannot run the program", async () => {
+  await fullStep(test, "a switchover refuses a master that cannot run the program", async () => {
     await untilStatus(other, ({ command }) => command?.kind === "standby");
     await chmod(program, 0o644);
     await untilStatus(other, ({ cannotLead }) => cannotLead !== undefined);

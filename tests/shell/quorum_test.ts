@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { chmod, cp, mkdir, readFile, writeFile } from "node:fs/promises";
 import { join } from "node:path";
 import { connect } from "#zookeeper";
+import { fullTest } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import { freePort, freePorts } from "../support/ports.ts";
@@ -89,7 +90,7 @@ Deno.test("start-zookeeper-quorum.sh reports a zoo.cfg without servers", async (
   }
 });
 
-Deno.test("zookeeper.sh runs three servers of one zoo.cfg on one host, and quorum-status shows them", async () => {
+fullTest("zookeeper.sh runs three servers on a host, and quorum-status shows them", async () => {
   const clientPorts = freePorts(3);
   const servers = ["127.0.0.1", "127.0.0.1", "[::1]"].map((host, at) =>
     `server.${at + 1}=${host}:${freePort()}:${freePort()};${clientPorts[at]}`
@@ -126,7 +127,7 @@ Deno.test("zookeeper.sh runs three servers of one zoo.cfg on one host, and quoru
   assert.equal(await read(clientPorts), "before");
 });
 
-Deno.test("zookeeper.sh start detects that a server on an IPv6 address answers", async () => {
+fullTest("zookeeper.sh start detects that a server on an IPv6 address answers", async () => {
   const lines = ["server.7=[::1]", `clientPort=${freePort()}`, "clientPortAddress=[::1]"];
   await using installation = await configured(lines);
   await using _ = stopServers(installation);

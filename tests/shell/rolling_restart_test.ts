@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { SshCluster } from "./ssh_cluster.ts";
 
 // The fake masters do not answer, so only workers are restarted here. tests/cluster restarts a real cluster.
@@ -24,7 +25,7 @@ Deno.test("rolling-restart.sh restarts each worker of a host with two spellings,
   );
 });
 
-Deno.test("rolling-restart.sh stops when a daemon does not start, and says how to continue", async () => {
+fullTest("rolling-restart.sh stops after a failed start, and says how to continue", async () => {
   await using cluster = await SshCluster.create({ masters: MASTERS, workers: ["localhost"] });
   const { code, errors } = await cluster.run("rolling-restart.sh", ["--force"], {
     FAKE_DAEMON: "die",
@@ -36,7 +37,7 @@ Deno.test("rolling-restart.sh stops when a daemon does not start, and says how t
   );
 });
 
-Deno.test("rolling-restart.sh restarts nothing if a host has another version", async () => {
+fullTest("rolling-restart.sh restarts nothing if a host has another version", async () => {
   await using cluster = await SshCluster.create({ masters: MASTERS, workers: ["node1"] });
   await cluster.installation.answer({ "script-env": "version\t0.0.9\n" });
   const { code, lines, errors } = await cluster.run("rolling-restart.sh", ["--force"]);
@@ -44,7 +45,7 @@ Deno.test("rolling-restart.sh restarts nothing if a host has another version", a
   assert.match(errors, /^node1 .* is version 0\.0\.9, but/m);
 });
 
-for (const words of [["--unknown"], ["-D"], ["now"]]) {
+for (const words of firstOrAll(1, [["--unknown"], ["-D"], ["now"]])) {
   Deno.test(`rolling-restart.sh refuses ${words.join(" ")}`, async () => {
     await using cluster = await SshCluster.create({ masters: MASTERS });
     const outcome = await cluster.run("rolling-restart.sh", words);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { chmod, cp, mkdir, writeFile } from "node:fs/promises";
 import { join } from "node:path";
+import { fullTest } from "../support/full_run.ts";
 import { Installation, lines } from "./installation.ts";
 import { run } from "../support/login_shell.ts";
 
@@ -95,7 +96,7 @@ Deno.test("run.sh starts ZooKeeper and the cluster, whatever CDPATH contains", a
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("run.sh restarts ZooKeeper under a running cluster", async () => {
+fullTest("run.sh restarts ZooKeeper under a running cluster", async () => {
   await using installation = await sourceTree();
   using master = Deno.listen({ hostname: "127.0.0.1", port: 0 });
   const { port } = master.addr as Deno.NetAddr;
@@ -112,7 +113,7 @@ Deno.test("run.sh restarts ZooKeeper under a running cluster", async () => {
   assert.deepEqual(await installation.noted("asked"), ["deno.sh", "deno.sh"]);
 });
 
-Deno.test("run.sh installs Apache ZooKeeper only if it is configured", async () => {
+fullTest("run.sh installs Apache ZooKeeper only if it is configured", async () => {
   await using installation = await sourceTree();
   await installation.configure({ masters: lines("localhost:1") });
   await installation.answer({ "zoo-cfg": lines("apache") });

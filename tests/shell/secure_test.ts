@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import { existsSync } from "node:fs";
 import { appendFile, cp, rename } from "node:fs/promises";
+import { firstOrAll, fullStep, fullTest } from "../support/full_run.ts";
 import { sourceScript } from "../support/hosts/installation.ts";
 import { run } from "../support/login_shell.ts";
 import { freePort } from "../support/ports.ts";
@@ -93,7 +94,7 @@ Deno.test("init closes no server that has data on this host, and its advice does
   assert.match(await masterd(home, `${grow} --secure`), /is up to date/);
 });
 
-Deno.test("init warns of an open ZooKeeper, and keeps the key of a secure one", async () => {
+fullTest("init warns of an open ZooKeeper, and keeps the key of a secure one", async () => {
   await using home = await unpacked();
   const init = "init --skip-checks dark1 dark2 dark3";
   assert.match(await masterd(home, `${init} --no-secure`), /warning: everybody .* masterd secure/);
@@ -112,7 +113,7 @@ Deno.test("init warns of an open ZooKeeper, and keeps the key of a secure one", 
   assert.match(await masterd(home, init, 1), /Copy it from another host/);
 });
 
-Deno.test("init keeps the timing of a closed cluster, and completes one that lacks a setting", async () => {
+fullTest("init keeps the timing of a closed cluster, and adds a missing setting", async () => {
   await using home = await unpacked();
   const init = "init --skip-checks dark1 dark2 dark3";
   assert.match(await masterd(home, `${init} --dry-run`), /session-timeout: 4 s/);
@@ -122,13 +123,15 @@ Deno.test("init keeps the timing of a closed cluster, and completes one that lac
   assert.match(await masterd(home, init), /is up to date/);
   const main = read(home, "conf/flink-conf.yaml");
   assert.match(main, /session-timeout: 3300 ms/);
-  await home.configure({ "flink-conf.yaml": main.replace(/^masterd.zookeeper.secure:.*\n/m, "") });
+  await home.configure({
+    "flink-conf.yaml": main.replace(/^masterd.zookeeper.secure:.*\n/m, ""),
+  });
   await masterd(home, `${init} --no-secure`, 1);
   await masterd(home, init);
   assert.match(read(home, "conf/flink-conf.yaml"), /^masterd.zookeeper.secure: true$/m);
 });
 
-Deno.test("init gives only a new second service the time that the servers allow", async () => {
+fullTest("init gives only a new second service the time that the servers allow", async () => {
   await using first = await unpacked();
   await using second = await unpacked();
   await using older = await unpacked();
@@ -155,7 +158,7 @@ Deno.test("init gives only a new second service the time that the servers allow"
   assert.deepEqual(timesOf(second), before);
 });
 
-Deno.test("secure keeps edits, which init then accepts, and changes nothing after an error", async () => {
+fullTest("secure keeps edits, which init accepts, and writes nothing after errors", async () => {
   await using home = await unpacked();
   const init = initLocal(freePort());
   await masterd(home, init);
@@ -170,7 +173,7 @@ Deno.test("secure keeps edits, which init then accepts, and changes nothing afte
   assert.match(read(home, "conf/zoo.cfg"), /^snapCount=5000\nmasterd.secure=true$/m);
 });
 
-Deno.test("a secure server serves only the services with its current key", async () => {
+Deno.test("a secure server serves only the services with its current key", async (test) => {
   await using first = await unpacked();
   await using second = await unpacked();
   const port = freePort();
@@ -181,13 +184,16 @@ Deno.test("a secure server serves only the services with its current key", async
   await masterd(first, "start-cluster --wait=100");
   await masterd(first, "state put entry conf/masters");
   await assertNoWarningOfJava(first);
-  await assertSameStatusWithoutKey(first);
+  assert.equal(modeOf(first, "state/zookeeper-0"), 0o700);
+  await fullStep(test, "status needs no key", () => assertSameStatusWithoutKey(first));
   await assertRunsAsInManual(first);
-  await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:r,x509:CN=masterd:cdrwa");
-  assert.match(
-    await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:cdrwa", 1),
-    /lock masterd out/,
-  );
+  await fullStep(test, "an ACL cannot lock masterd out", async () => {
+    await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:r,x509:CN=masterd:cdrwa");
+    assert.match(
+      await masterd(first, "znode set-acl /flink x509:CN=ann,O=Example:cdrwa", 1),
+      /lock masterd out/,
+    );
+  });
 
   const init = `init localhost:${freePort()} --no-workers --zookeeper localhost:${port} -z /two`;
   assert.match(await masterd(second, init, 1), /require a key: add --key-from/);
@@ -203,7 +209,7 @@ Deno.test("a secure server serves only the services with its current key", async
 
   await Deno.remove(first.path(KEY));
   assert.match(await masterd(first, "status", 69), /this user lacks its key/);
-  for (const command of ["doctor", "quorum-status"]) {
+  for (const command of firstOrAll(1, ["doctor", "quorum-status"])) {
     assert.match(
       await masterd(first, command, 77),
       /needs the key.*status page http:\/\/localhost/,
@@ -218,7 +224,7 @@ Deno.test("a secure server serves only the services with its current key", async
   assert.match(await masterd(second, "state ls", 69), /it has another key than/);
 });
 
-Deno.test("the data of a server is private, and that of an embedded one moves as the manual says", async () => {
+fullTest("an embedded server's data is private, and moves as the manual says", async () => {
   await using home = await unpacked();
   await masterd(home, initLocal(freePort()));
   const settings = read(home, "conf/flink-conf.yaml");
@@ -227,7 +233,9 @@ Deno.test("the data of a server is private, and that of an embedded one moves as
   await masterd(home, "state put entry conf/masters");
   const data = "state/zookeeper-0";
   assert.equal(modeOf(home, data), 0o700);
-  for (const name of [data, `${data}/masterd-zookeeper`]) await Deno.chmod(home.path(name), 0o755);
+  for (const name of [data, `${data}/masterd-zookeeper`]) {
+    await Deno.chmod(home.path(name), 0o755);
+  }
   assert.ok((await masterd(home, "doctor")).includes(`run: chmod 700 ${home.path(data)}\n`));
 
   await home.configure({ "flink-conf.yaml": settings });

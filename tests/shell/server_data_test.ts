@@ -4,6 +4,7 @@ import { rename, rm, writeFile } from "node:fs/promises";
 import { connect, joinPath, type ZooKeeper } from "#zookeeper";
 import { quoted } from "../../src/base/text/shell_word.ts";
 import { stateOf } from "../../src/diagnosis/ensemble/server_state.ts";
+import { fullStep } from "../support/full_run.ts";
 import { run } from "../support/login_shell.ts";
 import { freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
@@ -13,7 +14,7 @@ import { crash, flinkConf, Installation, lines, realProgram } from "./installati
 const SLOWLY = { timeoutMs: 180_000, intervalMs: 200 };
 const ALL = [0, 1, 2];
 
-Deno.test("an ensemble that grows from one server, loses two disks and shrinks keeps its data", async () => {
+Deno.test("an ensemble that grows from one server, loses two disks and shrinks keeps its data", async (test) => {
   await using servers = await Servers.create();
   await servers.configure([0]);
   await servers.sh("bin/zookeeper.sh start 0");
@@ -39,17 +40,21 @@ Deno.test("an ensemble that grows from one server, loses two disks and shrinks k
   assert.match(await servers.sh("./masterd form-quorum"), /with the data of server 1 on localhost/);
   await servers.haveEqualTrees(["/ensemble", "/single"]);
 
-  // A server that has run alone in between must not rejoin with its own history.
-  await servers.sh("bin/zookeeper.sh stop-all");
-  await servers.configure([1]);
-  await servers.sh("bin/zookeeper.sh start 1");
-  await servers.write(1, "/later");
-  await servers.sh("bin/zookeeper.sh stop");
-  await servers.configure(ALL);
-  assert.match(await servers.sh("bin/start-zookeeper-quorum.sh", 1), /may lack the newest data/);
-  await servers.sh("bin/zookeeper.sh stop-all && rm -r state/zookeeper-{0,2}/version-2");
-  await servers.sh("bin/start-zookeeper-quorum.sh");
-  await servers.haveEqualTrees(["/ensemble", "/later", "/single"]);
+  await fullStep(test, "a server that has run alone cannot rejoin with its data", async () => {
+    await servers.sh("bin/zookeeper.sh stop-all");
+    await servers.configure([1]);
+    await servers.sh("bin/zookeeper.sh start 1");
+    await servers.write(1, "/later");
+    await servers.sh("bin/zookeeper.sh stop");
+    await servers.configure(ALL);
+    assert.match(
+      await servers.sh("bin/start-zookeeper-quorum.sh", 1),
+      /may lack the newest data/,
+    );
+    await servers.sh("bin/zookeeper.sh stop-all && rm -r state/zookeeper-{0,2}/version-2");
+    await servers.sh("bin/start-zookeeper-quorum.sh");
+    await servers.haveEqualTrees(["/ensemble", "/later", "/single"]);
+  });
 });
 
 Deno.test("a single server does not leave its data behind, and stays empty only for a command", async () => {

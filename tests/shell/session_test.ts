@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
 import { join } from "node:path";
+import { fullTest } from "../support/full_run.ts";
 import { until } from "../support/until.ts";
 import { crash, Installation, sessionOf, textLines } from "./installation.ts";
 import { loginEnvironment, run } from "../support/login_shell.ts";
@@ -47,12 +48,31 @@ function startInForeground(installation: Installation): Deno.ChildProcess {
   }).spawn();
 }
 
-Deno.test("jobmanager.sh start passes the path of the session file to the master", async () => {
-  const { installation } = await started();
+Deno.test("a master with a watcher", async (test) => {
+  const { installation, master, watch } = await started();
   await using _ = installation;
-  const environment = await installation.noted("environment");
-  const expected = `MASTERD_SESSION_FILE=${await sessionFile(installation)}`;
-  assert.ok(environment.includes(expected), environment.join("\n"));
+
+  await test.step("jobmanager.sh start passes the path of the session file to the master", async () => {
+    const environment = await installation.noted("environment");
+    const expected = `MASTERD_SESSION_FILE=${await sessionFile(installation)}`;
+    assert.ok(environment.includes(expected), environment.join("\n"));
+  });
+
+  await test.step("the watcher of a master has its own process session, which Ctrl-C does not reach", async () => {
+    assert.notEqual(await sessionOf(watch), await sessionOf(master));
+  });
+
+  await test.step("jobmanager.sh start does not touch the session of a running master", async () => {
+    await installation.run("jobmanager.sh", ["start", ...MASTER]);
+    assert.deepEqual(await installation.noted("releases"), []);
+  });
+
+  await test.step("jobmanager.sh stop returns when no process of the master is left", async () => {
+    await installation.run("jobmanager.sh", ["stop"]);
+    for (const pid of [master, watch]) assert.ok(!await isAlive(pid));
+    assert.deepEqual(await installation.noted("releases"), []);
+    assert.deepEqual(await installation.files(installation.path("run")), []);
+  });
 });
 
 Deno.test("the session of a killed master is released immediately, and this is logged", async () => {
@@ -73,15 +93,6 @@ Deno.test("nothing is released after a master that exits normally", async () => 
   assert.deepEqual(await installation.noted("releases"), []);
 });
 
-Deno.test("jobmanager.sh stop returns when no process of the master is left", async () => {
-  const { installation, master, watch } = await started();
-  await using _ = installation;
-  await installation.run("jobmanager.sh", ["stop"]);
-  for (const pid of [master, watch]) assert.ok(!await isAlive(pid));
-  assert.deepEqual(await installation.noted("releases"), []);
-  assert.deepEqual(await installation.files(installation.path("run")), []);
-});
-
 Deno.test("jobmanager.sh stop releases the session if it has to kill the master", async () => {
   const { installation, watch } = await started({ FAKE_DAEMON: "ignore-term" });
   await using _ = installation;
@@ -93,7 +104,7 @@ Deno.test("jobmanager.sh stop releases the session if it has to kill the master"
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("jobmanager.sh stop limits how long it waits for a release", async () => {
+fullTest("jobmanager.sh stop limits how long it waits for a release", async () => {
   const { installation, master, watch } = await started({ FAKE_RELEASE: "hang" });
   await using _ = installation;
   await crash(master);
@@ -120,7 +131,7 @@ Deno.test("a master keeps running if its watcher is killed, and the next start l
   assert.ok((await installation.noted("environment")).includes(expected));
 });
 
-Deno.test("jobmanager.sh start does not wait for a release that ZooKeeper delays", async () => {
+fullTest("jobmanager.sh start does not wait for a release that ZooKeeper delays", async () => {
   const { installation, master, watch } = await started({ FAKE_RELEASE: "hang" });
   await using _ = installation;
   await crash(master);
@@ -131,7 +142,7 @@ Deno.test("jobmanager.sh start does not wait for a release that ZooKeeper delays
   Deno.kill(watch, "SIGKILL");
 });
 
-Deno.test("jobmanager.sh start starts the master even if the session of another cannot be released", async () => {
+fullTest("jobmanager.sh start continues if the release of another master fails", async () => {
   const { installation, master, watch } = await started();
   await using _ = installation;
   const file = await sessionFile(installation);
@@ -146,13 +157,6 @@ Deno.test("jobmanager.sh start starts the master even if the session of another 
   assert.equal((await installation.instances("standalonesession")).length, 1);
 });
 
-Deno.test("jobmanager.sh start does not touch the session of a running master", async () => {
-  const { installation } = await started();
-  await using _ = installation;
-  await installation.run("jobmanager.sh", ["start", ...MASTER]);
-  assert.deepEqual(await installation.noted("releases"), []);
-});
-
 Deno.test("a release is not interrupted by the death signals of the master's threads", async () => {
   const { installation, master, watch } = await started({ FAKE_RELEASE: "hang" });
   await using _ = installation;
@@ -163,7 +167,7 @@ Deno.test("a release is not interrupted by the death signals of the master's thr
   Deno.kill(watch, "SIGKILL");
 });
 
-Deno.test("the watcher also notices the death of its master if setpriv does not support death signals", async () => {
+fullTest("the watcher notices the death of its master without death signals, too", async () => {
   await using installation = await Installation.create();
   const old = installation.path("old");
   await mkdir(old);
@@ -200,12 +204,6 @@ Deno.test("the session of a master that dies while its watcher starts is release
   Deno.kill(master!.pid, "SIGKILL");
   await untilGone(master!.watch!);
   assert.equal((await installation.noted("releases")).length, 1);
-});
-
-Deno.test("the watcher of a master has its own process session, which Ctrl-C does not reach", async () => {
-  const { installation, master, watch } = await started();
-  await using _ = installation;
-  assert.notEqual(await sessionOf(watch), await sessionOf(master));
 });
 
 Deno.test("a worker has no session file and no watcher", async () => {

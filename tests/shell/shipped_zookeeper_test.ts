@@ -6,6 +6,7 @@ import { modeOf, type ServerState, stateOf } from "../../src/diagnosis/ensemble/
 import { findShippedJars } from "../../src/zookeeper_daemon/shipped_jars.ts";
 import { createCertificate } from "../support/certificates.ts";
 import { clusterConf } from "../support/daemons/masterd_home.ts";
+import { firstOrAll, fullStep, fullTest } from "../support/full_run.ts";
 import { run } from "../support/login_shell.ts";
 import { freePort, freePorts } from "../support/ports.ts";
 import { testTimeout } from "../support/test_timeout.ts";
@@ -107,7 +108,7 @@ class Servers implements AsyncDisposable {
   }
 }
 
-Deno.test("a new ensemble keeps a write if a server crashes while it catches up", async () => {
+fullTest("a new ensemble keeps a write if a server crashes while it catches up", async () => {
   await using servers = await Servers.create(3);
   await servers.control("start", 1, 2, 3);
   assert.equal(
@@ -138,7 +139,7 @@ Deno.test("a new ensemble keeps a write if a server crashes while it catches up"
   assert.ok(await servers.session((zk) => zk.exists("/new")));
 });
 
-Deno.test("the shipped server accepts a password, outlives its JAVA_HOME, and has its next start watched", async () => {
+fullTest("the shipped server takes a password, outlives JAVA_HOME, and is watched", async () => {
   await using servers = await Servers.create(1, {
     conf: "masterd.zookeeper.sasl.jaas-file: client.jaas\n",
     zooCfg: lines(
@@ -164,7 +165,10 @@ Deno.test("the shipped server accepts a password, outlives its JAVA_HOME, and ha
   );
   await servers.control("start", 1);
   await servers.masterd("start-cluster --wait=110");
-  assert.doesNotMatch(await servers.masterd("doctor", "any"), /would not start again|cannot test/);
+  assert.doesNotMatch(
+    await servers.masterd("doctor", "any"),
+    /would not start again|cannot test/,
+  );
 
   await Deno.remove(home.path("server.jaas"));
   assert.match(
@@ -178,7 +182,7 @@ Deno.test("the shipped server accepts a password, outlives its JAVA_HOME, and ha
   );
 });
 
-Deno.test("an ensemble with TLS keeps Debian's version until migrate-zookeeper finds the change safe", async () => {
+Deno.test("an ensemble with TLS keeps Debian's version until migrate-zookeeper finds the change safe", async (test) => {
   await using servers = await Servers.create(3, {
     zooCfg: lines(
       "sslQuorum=true",
@@ -205,9 +209,8 @@ Deno.test("an ensemble with TLS keeps Debian's version until migrate-zookeeper f
   assert.equal(await servers.versions(1, 2, 3), old);
 
   await servers.masterd("start-cluster --wait=110");
-  for (
-    const view of ["status --wait=110", "status --json", "doctor", "doctor --json", "check-config"]
-  ) {
+  const views = ["status --wait=110", "status --json", "doctor", "doctor --json", "check-config"];
+  for (const view of firstOrAll(1, views)) {
     await until(
       () => servers.masterd(view, "any"),
       (text) => /can lose state.*masterd migrate-zookeeper/.test(text),
@@ -224,15 +227,17 @@ Deno.test("an ensemble with TLS keeps Debian's version until migrate-zookeeper f
     SLOWLY,
   );
 
-  const before = await home.instances("zookeeper");
-  const zooCfg = await Deno.readTextFile(home.path("conf/zoo.cfg"));
-  await home.configure({ "zoo.cfg": `${zooCfg}serverCnxnFactory=org.example.Missing\n` });
-  assert.match(
-    await servers.masterd("migrate-zookeeper", 1),
-    /trial start .* has failed: .*org\.example\.Missing/,
-  );
-  await home.configure({ "zoo.cfg": zooCfg });
-  assert.deepEqual(await home.instances("zookeeper"), before);
+  await fullStep(test, "a failed trial start changes no server", async () => {
+    const before = await home.instances("zookeeper");
+    const zooCfg = await Deno.readTextFile(home.path("conf/zoo.cfg"));
+    await home.configure({ "zoo.cfg": `${zooCfg}serverCnxnFactory=org.example.Missing\n` });
+    assert.match(
+      await servers.masterd("migrate-zookeeper", 1),
+      /trial start .* has failed: .*org\.example\.Missing/,
+    );
+    await home.configure({ "zoo.cfg": zooCfg });
+    assert.deepEqual(await home.instances("zookeeper"), before);
+  });
 
   await servers.session((zk) => zk.createPath("/kept"));
   assert.match(await servers.masterd("migrate-zookeeper --local"), /Switched: 3 servers/);

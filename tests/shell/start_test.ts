@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdir, readFile, writeFile } from "node:fs/promises";
 import { hostname } from "node:os";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { flinkConf, Installation, startTimeOf, textLines } from "./installation.ts";
 import { loginEnvironment, run } from "../support/login_shell.ts";
 import { isAlive } from "../support/process_tree.ts";
@@ -27,7 +28,7 @@ Deno.test("other users cannot read the log of a daemon, which keeps the umask", 
   assert.match(await readFile(`/proc/${pid}/status`, "utf8"), /^Umask:\s+0002$/m);
 });
 
-Deno.test("a daemon starts from a deleted directory", async () => {
+fullTest("a daemon starts from a deleted directory", async () => {
   await using installation = await Installation.create();
   const deleted = installation.path("deleted");
   await mkdir(deleted);
@@ -89,7 +90,7 @@ Deno.test("jobmanager.sh start passes on host, port and other arguments", async 
   ]);
 });
 
-Deno.test("jobmanager.sh start works without host and port", async () => {
+fullTest("jobmanager.sh start works without host and port", async () => {
   await using installation = await Installation.create();
   const outcome = await installation.run("jobmanager.sh", ["start", "-D", "rest.port=9000"]);
   assert.deepEqual(outcome.lines, [`Starting standalonesession daemon on host ${host}.`]);
@@ -97,13 +98,16 @@ Deno.test("jobmanager.sh start works without host and port", async () => {
 });
 
 for (
-  const [script, args, usage] of [
-    ["jobmanager.sh", [], /^Usage: jobmanager\.sh \(\(start\|start-foreground\) \[host\]/],
-    ["taskmanager.sh", ["begin"], /^Usage: taskmanager\.sh \(\(start\|start-foreground\)/],
-    ["masterd-daemon.sh", ["stop", "x"], /^Unknown daemon 'x'\. Usage: masterd-daemon\.sh /],
-    ["masterd-daemon.sh", ["x", "zookeeper"], /^Unexpected argument 'x'\. Usage: /],
-    ["masterd-daemon.sh", ["start", "zookeeper"], /^No command to start\. Usage: /],
-  ] as const
+  const [script, args, usage] of firstOrAll(
+    1,
+    [
+      ["jobmanager.sh", [], /^Usage: jobmanager\.sh \(\(start\|start-foreground\) \[host\]/],
+      ["taskmanager.sh", ["begin"], /^Usage: taskmanager\.sh \(\(start\|start-foreground\)/],
+      ["masterd-daemon.sh", ["stop", "x"], /^Unknown daemon 'x'\. Usage: masterd-daemon\.sh /],
+      ["masterd-daemon.sh", ["x", "zookeeper"], /^Unexpected argument 'x'\. Usage: /],
+      ["masterd-daemon.sh", ["start", "zookeeper"], /^No command to start\. Usage: /],
+    ] as const,
+  )
 ) {
   Deno.test(`${[script, ...args].join(" ")} prints the usage, whatever the configuration`, async () => {
     await using installation = await Installation.create();
@@ -165,7 +169,7 @@ Deno.test("jobmanager.sh start called several times in parallel starts one maste
   assert.equal((await installation.instances("standalonesession")).length, 1);
 });
 
-Deno.test("taskmanager.sh start called several times in parallel gives each worker a different number", async () => {
+fullTest("parallel calls of taskmanager.sh start give each worker its own number", async () => {
   await using installation = await Installation.create();
   await Promise.all([1, 2, 3, 4].map(() => installation.run("taskmanager.sh", ["start"])));
   const workers = await installation.instances("taskexecutor");
@@ -174,7 +178,7 @@ Deno.test("taskmanager.sh start called several times in parallel gives each work
   for (const { pid, startTime } of workers) assert.equal(await startTimeOf(pid), startTime);
 });
 
-Deno.test("taskmanager.sh start keeps as many logs as configured", async () => {
+fullTest("taskmanager.sh start keeps as many logs as configured", async () => {
   await using installation = await Installation.create();
   for (let count = 0; count < 4; count++) {
     await installation.run("taskmanager.sh", ["start"]);
@@ -190,7 +194,7 @@ Deno.test("taskmanager.sh start keeps as many logs as configured", async () => {
   assert.deepEqual(await textLines(installation.path("log", log)), ["started", "stopped"]);
 });
 
-Deno.test("FLINK_IDENT_STRING is part of the names of pid and log files", async () => {
+fullTest("FLINK_IDENT_STRING is part of the names of pid and log files", async () => {
   await using installation = await Installation.create();
   await installation.run("taskmanager.sh", ["start"], {
     environment: { FLINK_IDENT_STRING: "blue" },
@@ -269,7 +273,7 @@ Deno.test("taskmanager.sh start limits how long it waits for another script", as
   }
 });
 
-Deno.test("taskmanager.sh start leaves nothing behind when the log cannot be rotated", async () => {
+fullTest("taskmanager.sh start leaves nothing behind when the log cannot be rotated", async () => {
   await using installation = await Installation.create();
   await installation.configure({ "flink-conf.yaml": flinkConf({ "env.log.max": "1" }) });
   const user = (await run("id", ["-un"])).lines[0];
@@ -296,7 +300,7 @@ Deno.test("taskmanager.sh start starts nothing when it cannot write the pid file
   assert.deepEqual(await installation.noted("daemons"), []);
 });
 
-Deno.test("MASTERD_BIN sets the path of the binary, relative to the working directory", async () => {
+fullTest("MASTERD_BIN sets the path of the binary, relative to the working directory", async () => {
   await using installation = await Installation.create();
   await run("mv", [installation.path("masterd"), installation.path("other")]);
   const missing = await installation.run("taskmanager.sh", ["start"]);

@@ -6,6 +6,7 @@ import { stopDaemons } from "../../src/hosts/cluster_control.ts";
 import { localHost } from "../../src/hosts/host.ts";
 import { HostCalls } from "../../src/hosts/host_calls.ts";
 import { sshSettings } from "../../src/hosts/ssh.ts";
+import { fullTest } from "../support/full_run.ts";
 import { testTimeout } from "../support/test_timeout.ts";
 import {
   crash,
@@ -52,7 +53,7 @@ Deno.test("jobmanager.sh stop stops the named master", async () => {
   assert.deepEqual(await installation.instances("standalonesession"), [second]);
 });
 
-Deno.test("taskmanager.sh stop-all stops all workers and reports those already dead", async () => {
+fullTest("taskmanager.sh stop-all stops all workers and reports those already dead", async () => {
   await using installation = await Installation.create();
   for (let count = 0; count < 3; count++) await installation.run("taskmanager.sh", ["start"]);
   const [first, second, third] = await installation.instances("taskexecutor");
@@ -72,7 +73,7 @@ Deno.test("taskmanager.sh stop-all stops all workers and reports those already d
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("taskmanager.sh stop skips a dead worker", async () => {
+fullTest("taskmanager.sh stop skips a dead worker", async () => {
   await using installation = await Installation.create();
   await installation.run("taskmanager.sh", ["start"]);
   await installation.run("taskmanager.sh", ["start"]);
@@ -105,7 +106,7 @@ Deno.test("taskmanager.sh stop does not stop another process that reuses the PID
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("taskmanager.sh stop ignores invalid lines of the PID file", async () => {
+fullTest("taskmanager.sh stop ignores invalid lines of the PID file", async () => {
   await using installation = await Installation.create();
   await installation.run("taskmanager.sh", ["start"]);
   const [worker] = await installation.instances("taskexecutor");
@@ -136,7 +137,7 @@ Deno.test("taskmanager.sh stop ignores invalid lines of the PID file", async () 
   assert.ok(!(await installation.files(installation.home)).includes("made"));
 });
 
-Deno.test("taskmanager.sh stop ignores a line with an unsafe file name", async () => {
+fullTest("taskmanager.sh stop ignores a line with an unsafe file name", async () => {
   await using installation = await Installation.create();
   await installation.run("taskmanager.sh", ["start"]);
   const file = await installation.pidFile("taskexecutor");
@@ -146,7 +147,7 @@ Deno.test("taskmanager.sh stop ignores a line with an unsafe file name", async (
   assert.ok(!await isAlive(parseInt((await installation.noted("daemons"))[0]!)));
 });
 
-Deno.test("taskmanager.sh stop finds its daemons even if HOSTNAME changes", async () => {
+fullTest("taskmanager.sh stop finds its daemons even if HOSTNAME changes", async () => {
   await using installation = await Installation.create();
   await installation.run("taskmanager.sh", ["start"]);
   const environment = { HOSTNAME: "elsewhere" };
@@ -186,7 +187,7 @@ Deno.test("taskmanager.sh stop stops only daemons of its installation", async ()
   assert.ok(!await isAlive(parseInt((await other.noted("daemons"))[0]!)));
 });
 
-Deno.test("taskmanager.sh stop stops only daemons of its configuration", async () => {
+fullTest("taskmanager.sh stop stops only daemons of its configuration", async () => {
   await using installation = await Installation.create();
   await installation.configure({ "flink-conf.yaml": flinkConf() }, "second");
   const second = { environment: { MASTERD_CONF_DIR: installation.path("second") } };
@@ -198,7 +199,7 @@ Deno.test("taskmanager.sh stop stops only daemons of its configuration", async (
   assert.deepEqual(await installation.instances("taskexecutor"), before);
 });
 
-Deno.test("taskmanager.sh stop called several times in parallel stops one worker each", async () => {
+fullTest("taskmanager.sh stop called several times in parallel stops one worker each", async () => {
   await using installation = await Installation.create();
   for (let count = 0; count < 3; count++) await installation.run("taskmanager.sh", ["start"]);
   const [first] = await installation.instances("taskexecutor");

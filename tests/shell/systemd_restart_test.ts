@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { writeFile } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { SshCluster } from "./ssh_cluster.ts";
 
 const SYSTEMCTL = `#!/bin/sh
@@ -36,13 +37,13 @@ Deno.test("rolling-restart.sh restarts a running unit instead of starting a seco
   assert.deepEqual((await restartWorker()).result, { code: 0, byUnit: true, byScript: false });
 });
 
-Deno.test("rolling-restart.sh ignores a stopped unit and the unit of another installation", async () => {
+fullTest("rolling-restart.sh ignores a stopped unit and a foreign one", async () => {
   const expected = { code: 0, byUnit: false, byScript: true };
   assert.deepEqual((await restartWorker({ UNIT_STATE: "inactive" })).result, expected);
   assert.deepEqual((await restartWorker({ UNIT_DIRECTORY: "/" })).result, expected);
 });
 
-Deno.test("rolling-restart.sh names the journal of a unit that does not start", async () => {
+fullTest("rolling-restart.sh names the journal of a unit that does not start", async () => {
   const { result, errors } = await restartWorker({ UNIT_EXIT_CODE: "1" });
   assert.deepEqual(result, { code: 1, byUnit: true, byScript: false });
   assert.match(errors, /did not become ready: see journalctl -u masterd-taskmanager\.service/);

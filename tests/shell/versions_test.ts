@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { cp, mkdir, rename, rm, symlink } from "node:fs/promises";
+import { fullTest } from "../support/full_run.ts";
 import { Installation } from "./installation.ts";
 
 /** The directory layout of deploy-cluster.sh with two versions; `one` is current. */
@@ -22,7 +23,7 @@ async function switchTo(installation: Installation, version: string): Promise<vo
   await symlink(`versions/${version}`, installation.path("current"));
 }
 
-Deno.test("the scripts of one version stop daemons started by another version", async () => {
+fullTest("the scripts of one version stop daemons started by another version", async () => {
   await using installation = await deployed();
   const started = await installation.run("start-cluster.sh");
   assert.equal(started.code, 0, started.errors);

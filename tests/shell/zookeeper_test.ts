@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { mkdir } from "node:fs/promises";
 import { join } from "node:path";
+import { firstOrAll, fullTest } from "../support/full_run.ts";
 import { freePort } from "../support/ports.ts";
 import { RawServer } from "../support/raw_server.ts";
 import { SilentServer } from "../support/silent_server.ts";
@@ -18,7 +19,7 @@ Deno.test("zookeeper.sh start refuses a port in use", async () => {
   assert.deepEqual(await installation.files(installation.path("run")), []);
 });
 
-Deno.test("zookeeper.sh start does not check the port if the server only accepts TLS", async () => {
+fullTest("zookeeper.sh start does not check the port if the server only accepts TLS", async () => {
   await using server = SilentServer.start();
   await using installation = await configured(
     await Installation.create(),
@@ -82,7 +83,7 @@ for (
     ],
   ] as const
 ) {
-  Deno.test(`zookeeper.sh start ${what}`, async () => {
+  fullTest(`zookeeper.sh start ${what}`, async () => {
     await using installation = await configured(await Installation.create());
     const java = await fakeJava(installation);
     await installation.run("zookeeper.sh", ["start", "7"], {
@@ -119,7 +120,7 @@ Deno.test("zookeeper.sh start requires the ID of the server", async () => {
   assert.match(outcome.errors, /^\[ERROR\] Missing peer id argument\. Usage: zookeeper\.sh /);
 });
 
-Deno.test("zookeeper.sh start starts nothing if zoo.cfg is invalid", async () => {
+fullTest("zookeeper.sh start starts nothing if zoo.cfg is invalid", async () => {
   await using installation = await configured(await Installation.create());
   await installation.configure({ "zoo.cfg": "server.7=localhost:none" });
   const outcome = await installation.run("zookeeper.sh", ["start", "7"]);
@@ -128,7 +129,11 @@ Deno.test("zookeeper.sh start starts nothing if zoo.cfg is invalid", async () =>
   assert.deepEqual(await installation.files(installation.path("state")), []);
 });
 
-for (const script of ["start-zookeeper-quorum.sh", "stop-zookeeper-quorum.sh", "stop-cluster.sh"]) {
+for (const script of firstOrAll(1, [
+  "stop-cluster.sh",
+  "start-zookeeper-quorum.sh",
+  "stop-zookeeper-quorum.sh",
+])) {
   Deno.test(`${script} does nothing if it gets too many arguments`, async () => {
     await using installation = await Installation.create();
     const outcome = await installation.run(script, ["now"]);
@@ -137,11 +142,13 @@ for (const script of ["start-zookeeper-quorum.sh", "stop-zookeeper-quorum.sh", "
   });
 }
 
-Deno.test("start-zookeeper-quorum.sh uses ssh for other hosts, and skips unreachable ones", async () => {
+fullTest("start-zookeeper-quorum.sh uses ssh, and skips unreachable hosts", async () => {
   await using installation = await configured(await Installation.create());
   const servers = ["dark1", "node2", "dark3"].map((host, index) => `server.${index + 1}=${host}`);
   // Servers with TLS only are not asked for their state.
-  await installation.configure({ "zoo.cfg": lines(`secureClientPort=${freePort()}`, ...servers) });
+  await installation.configure({
+    "zoo.cfg": lines(`secureClientPort=${freePort()}`, ...servers),
+  });
   await fakeJava(installation);
   await installation.configure(
     { ".profile": `export JAVA_HOME=${installation.path("jre")}` },

@@ -72,6 +72,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "leader-silent",
+    isSlow: true,
     cause: async (service) => service.crash(await service.portOf("leader")),
     follow: [START],
   },
@@ -119,11 +120,13 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "maintenance-without-leader",
+    isSlow: true,
     cause: (service) => service.sh("masterd maintenance on localhost --force"),
     follow: ["masterd maintenance off", START],
   },
   {
     finding: "repeated-moves",
+    isSlow: true,
     cause: async (service) => {
       await recordMoves(service, { moves: 3 });
       // Only with failback does a healthy leader read the record again.
@@ -134,6 +137,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "failback-suspended",
+    isSlow: true,
     cause: async (service) => {
       const port = await service.portOf("standby");
       await recordMoves(service, { attempts: Array(3).fill(`localhost:${port}`) });
@@ -223,6 +227,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   {
     finding: "no-quorum",
     when: "first of a ZooKeeper that another installation runs, then of its own",
+    isSlow: true,
     cause: async (service) => {
       await service.sh("masterd stop-zookeeper-quorum; sed -i /^server/d conf/zoo.cfg");
       await untilFindings(
@@ -251,6 +256,7 @@ export const ELECTION_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "retired",
+    isSlow: true,
     cause: async (service) => {
       await service.sh("bin/jobmanager.sh stop-all");
       await markRetired(await service.connect(), { layout: LAYOUT, signal: testTimeout() });

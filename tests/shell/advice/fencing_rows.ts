@@ -61,7 +61,12 @@ function obstacleRow(when: string, cause: string, remedy: string): Row<Service> 
 
 export const FENCING_ROWS: readonly Row<Service>[] = [
   { finding: "fence-pending", cause: loseLeader, follow: [CONFIRM] },
-  { finding: "fence-failed", cause: (service) => loseLeader(service, "1 s"), follow: [CONFIRM] },
+  {
+    finding: "fence-failed",
+    isSlow: true,
+    cause: (service) => loseLeader(service, "1 s"),
+    follow: [CONFIRM],
+  },
   obstacleRow("during a pause", "masterd pause", "masterd resume"),
   // That command waits for the program, and reports the claim that still prevents its start.
   {

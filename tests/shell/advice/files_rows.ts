@@ -30,6 +30,7 @@ async function start({ a, b }: Hosts): Promise<void> {
 export const FILES_ROWS: readonly Row<Hosts>[] = [
   {
     finding: "files-originals",
+    isSlow: true,
     cause: async ({ b }) => {
       await b.stop();
       // Originals are the files of a host that has not seen a save yet.
@@ -51,6 +52,7 @@ export const FILES_ROWS: readonly Row<Hosts>[] = [
   },
   {
     finding: "files-unlisted",
+    isSlow: true,
     cause: async ({ a, b }) => {
       for (const host of [a, b]) await host.sh("sed -i 's|, more/||' conf/flink-conf.yaml");
       await b.stop();

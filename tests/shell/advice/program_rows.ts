@@ -39,6 +39,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "cooling-down",
+    isSlow: true,
     cause: async (service) => {
       await service.sh(`touch broken-${await service.portOf("leader")}`);
       await killProgram(service);
@@ -47,6 +48,7 @@ export const PROGRAM_ROWS: readonly Row<Service>[] = [
   },
   {
     finding: "cannot-lead",
+    isSlow: true,
     cause: (service) => service.sh("chmod -x program"),
     follow: [(service) => service.sh("chmod +x program")],
   },
