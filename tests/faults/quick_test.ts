@@ -57,5 +57,7 @@ Deno.test("T4, T5, T25: a frozen leader does not act as leader after it resumes"
 
 Deno.test("masterd switchover changes the leader, and there are never two", async () => {
   await using cluster = await startCluster({ masters: 3, sessionTimeoutMs: LONG_SESSION_MS });
-  for (let round = 0; round < 3; round++) assertFailover(await switchoverOnce(cluster, round));
+  for (let round = 0; round < shortOrFull(2, 3); round++) {
+    assertFailover(await switchoverOnce(cluster, round));
+  }
 });

@@ -1,6 +1,7 @@
 /** No edited file starts a second copy, and no empty ZooKeeper lets a program start without its data. */
 import assert from "node:assert/strict";
 import { filesCluster, type FilesHost } from "../../support/daemons/files_cluster.ts";
+import { fullStep } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const RENAME = "echo 'high-availability.cluster-id: /shop' >>conf/flink-conf.yaml";
@@ -24,7 +25,7 @@ Deno.test("a changed cluster ID starts no second copy", async (t) => {
   await a.start("leader");
   await b.start("standby");
 
-  await t.step("after a mere edit, the status does not call the service down", async () => {
+  await fullStep(t, "after a mere edit, the status does not call the service down", async () => {
     await b.sh(RENAME);
     assert.match(oneLine(await b.cli("status", 1)), /service is unknown: localhost:\d+ may lead/);
     await b.sh(UNDO);

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fullTest } from "../../support/full_run.ts";
+import { fullStep, fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
 
@@ -47,7 +47,7 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
     await until(() => a.status(), ({ fitness }) => fitness?.kind === "able");
   });
 
-  await test.step("the masters take turns while the command fails on all", async () => {
+  await fullStep(test, "the masters take turns while the command fails on all", async () => {
     b.start();
     await bothQueued();
     await sicken(a);
@@ -62,7 +62,7 @@ Deno.test("a cool-down only lets the other masters go first", async (test) => {
     assert.equal((await a.status()).command?.kind, "cooling-down");
   });
 
-  await test.step("the last master does not wait for the end of its cool-down", async () => {
+  await fullStep(test, "the last master does not wait for the end of its cool-down", async () => {
     await heal(a);
     await b.process.stop();
     await a.becomes("leader");

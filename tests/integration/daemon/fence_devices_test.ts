@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { connect, CREATOR_ACL, digestAuthentication, OPEN_ACL } from "#zookeeper";
 import { type PowerOff, powerOffList } from "../../../src/election/fence_records.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
@@ -21,38 +22,41 @@ async function write({ home }: TestMaster, name: string, text: string): Promise<
   await Deno.writeTextFile(`${home.homeDir}/conf/${name}`, text, { mode: 0o700 });
 }
 
-Deno.test("masters find the device of a new master without a reload, and tell each other that it is wrong", async () => {
-  await using cluster = await twoMasters();
-  const { masters, masters: [a, b], shared } = cluster;
-  const deviceOf = async (master: TestMaster) =>
-    (await master.status()).fencing?.devices.find(({ host }) => host === OTHER);
-  await Deno.writeTextFile(`${shared}/agent`, AGENT, { mode: 0o755 });
-  for (const master of masters) {
-    await master.configure(`masterd.jobmanager.fence-agent: ${shared}/agent`);
-    await write(master, "fence/localhost", "plug=own\n");
-    master.start();
-    await until(() => master.status(), ({ fencing }) => fencing !== undefined);
-  }
+fullTest(
+  "masters find the device of a new master without a reload, and tell each other that it is wrong",
+  async () => {
+    await using cluster = await twoMasters();
+    const { masters, masters: [a, b], shared } = cluster;
+    const deviceOf = async (master: TestMaster) =>
+      (await master.status()).fencing?.devices.find(({ host }) => host === OTHER);
+    await Deno.writeTextFile(`${shared}/agent`, AGENT, { mode: 0o755 });
+    for (const master of masters) {
+      await master.configure(`masterd.jobmanager.fence-agent: ${shared}/agent`);
+      await write(master, "fence/localhost", "plug=own\n");
+      master.start();
+      await until(() => master.status(), ({ fencing }) => fencing !== undefined);
+    }
 
-  // Only the agent of a gets an answer.
-  await write(a, "fence/power", "off");
-  const list = masters.map(({ port }) => `localhost:${port}\n`).join("");
-  for (const master of masters) {
-    await write(master, `fence/${OTHER}`, "plug=power\n");
-    await write(master, "masters", `${list}${OTHER}:${a.port}\n`);
-  }
-  await until(() => deviceOf(b), (device) => device?.lossNeeds === "operator");
-  await a.process.stop();
-  await b.process.stop();
-  b.start();
-  await until(() => deviceOf(b), (device) => device?.lossNeeds === "operator");
+    // Only the agent of a gets an answer.
+    await write(a, "fence/power", "off");
+    const list = masters.map(({ port }) => `localhost:${port}\n`).join("");
+    for (const master of masters) {
+      await write(master, `fence/${OTHER}`, "plug=power\n");
+      await write(master, "masters", `${list}${OTHER}:${a.port}\n`);
+    }
+    await until(() => deviceOf(b), (device) => device?.lossNeeds === "operator");
+    await a.process.stop();
+    await b.process.stop();
+    b.start();
+    await until(() => deviceOf(b), (device) => device?.lossNeeds === "operator");
 
-  await write(b, "fence/other", "on");
-  await write(b, `fence/${OTHER}`, "plug=other\n");
-  await until(() => deviceOf(b), (device) => device !== undefined && !device.problem);
-  await Deno.remove(`${b.home.homeDir}/conf/fence/${OTHER}`);
-  await until(() => deviceOf(b), (device) => /no such file/.test(device?.problem ?? ""));
-});
+    await write(b, "fence/other", "on");
+    await write(b, `fence/${OTHER}`, "plug=other\n");
+    await until(() => deviceOf(b), (device) => device !== undefined && !device.problem);
+    await Deno.remove(`${b.home.homeDir}/conf/fence/${OTHER}`);
+    await until(() => deviceOf(b), (device) => /no such file/.test(device?.problem ?? ""));
+  },
+);
 
 Deno.test("the list of power-offs keeps concurrent entries, and is missing for another login", async () => {
   await using server = await ZooKeeperServer.startQuick();

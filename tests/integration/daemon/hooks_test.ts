@@ -76,33 +76,36 @@ fullTest("hooks need no command", async () => {
   await expect("after1");
 });
 
-Deno.test("a failed after-stop hook prevents an early release, and is critical until it succeeds", async () => {
-  await using cluster = await clusterWithHooks();
-  const { masters: [a, b], expect, bothQueued } = cluster;
-  a.start();
-  await expect("before0 run0");
-  b.start();
-  await bothQueued();
-  await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
-  const forced = await a.home.run("switchover", "--force");
-  assert.equal(forced.code, 75);
-  assert.match(forced.text, /cleanup.*masterd program start --force/s);
-  assert.equal((await a.home.run("program", "start", "--force")).code, 0);
-  await expect("before1 run1");
-  await a.says("keeping leadership because the command may be alive");
-  assert.ok(b.timeOf("leadership acquired") - a.timeOf("command ended") > 4000);
-  const critical = /critical: .*may still be active.*after-stop hook failed: its exit code is 1/;
-  assert.match((await a.home.run("status")).text, critical);
-  await Deno.remove(`${a.home.homeDir}/after-fails`);
-  await expect("after0");
-  await bothQueued();
+fullTest(
+  "a failed after-stop hook prevents an early release, and is critical until it succeeds",
+  async () => {
+    await using cluster = await clusterWithHooks();
+    const { masters: [a, b], expect, bothQueued } = cluster;
+    a.start();
+    await expect("before0 run0");
+    b.start();
+    await bothQueued();
+    await Deno.writeTextFile(`${a.home.homeDir}/after-fails`, "");
+    const forced = await a.home.run("switchover", "--force");
+    assert.equal(forced.code, 75);
+    assert.match(forced.text, /cleanup.*masterd program start --force/s);
+    assert.equal((await a.home.run("program", "start", "--force")).code, 0);
+    await expect("before1 run1");
+    await a.says("keeping leadership because the command may be alive");
+    assert.ok(b.timeOf("leadership acquired") - a.timeOf("command ended") > 4000);
+    const critical = /critical: .*may still be active.*after-stop hook failed: its exit code is 1/;
+    assert.match((await a.home.run("status")).text, critical);
+    await Deno.remove(`${a.home.homeDir}/after-fails`);
+    await expect("after0");
+    await bothQueued();
 
-  await Deno.writeTextFile(`${b.home.homeDir}/after-fails`, "");
-  b.process.signal("SIGKILL");
-  await b.says("not releasing the session");
-  b.start();
-  await until(() => a.home.run("doctor"), ({ text }) => critical.test(text));
-});
+    await Deno.writeTextFile(`${b.home.homeDir}/after-fails`, "");
+    b.process.signal("SIGKILL");
+    await b.says("not releasing the session");
+    b.start();
+    await until(() => a.home.run("doctor"), ({ text }) => critical.test(text));
+  },
+);
 
 Deno.test("the next leader starts only when the failed hook of a crashed master has succeeded", async () => {
   await using cluster = await clusterWithHooks({ sessionTimeout: "8 s" });

@@ -4,6 +4,7 @@ import { randomBytes } from "node:crypto";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
 import { filesCluster } from "../../support/daemons/files_cluster.ts";
 import { twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 const IS_ROOT = Deno.uid() === 0;
@@ -36,24 +37,27 @@ Deno.test("a master that may not lock its program leads, and doctor has a note",
   }
 });
 
-Deno.test("a large file is saved to a directory and restored with few copies in memory", async () => {
-  await using cluster = await filesCluster((
-    directory,
-  ) => `high-availability.storageDir: ${directory}/storage
+fullTest(
+  "a large file is saved to a directory and restored with few copies in memory",
+  async () => {
+    await using cluster = await filesCluster((
+      directory,
+    ) => `high-availability.storageDir: ${directory}/storage
 masterd.jobmanager.command: sleep 1000
 masterd.jobmanager.files: data`);
-  const { a, b } = cluster;
-  const content = randomBytes(40 * 2 ** 20);
-  await a.start("leader");
-  await b.start("standby");
-  const idleMiB = mebibytes(a.process!.pid, "VmHWM");
-  await Deno.writeFile(`${a.home.homeDir}/dump`, content);
-  await a.sh("mv dump data");
-  await a.until(({ state }) => state?.files?.bytes === content.length);
-  const savingMiB = mebibytes(a.process!.pid, "VmHWM") - idleMiB;
-  await a.stop();
-  await b.until(({ role }) => role === "leader");
-  const restoringMiB = mebibytes(b.process!.pid, "VmHWM") - idleMiB;
-  assert.ok(content.equals(await Deno.readFile(`${b.home.homeDir}/data`)));
-  assert.ok(Math.max(savingMiB, restoringMiB) <= 200, `${savingMiB} and ${restoringMiB} MiB`);
-});
+    const { a, b } = cluster;
+    const content = randomBytes(40 * 2 ** 20);
+    await a.start("leader");
+    await b.start("standby");
+    const idleMiB = mebibytes(a.process!.pid, "VmHWM");
+    await Deno.writeFile(`${a.home.homeDir}/dump`, content);
+    await a.sh("mv dump data");
+    await a.until(({ state }) => state?.files?.bytes === content.length);
+    const savingMiB = mebibytes(a.process!.pid, "VmHWM") - idleMiB;
+    await a.stop();
+    await b.until(({ role }) => role === "leader");
+    const restoringMiB = mebibytes(b.process!.pid, "VmHWM") - idleMiB;
+    assert.ok(content.equals(await Deno.readFile(`${b.home.homeDir}/data`)));
+    assert.ok(Math.max(savingMiB, restoringMiB) <= 200, `${savingMiB} and ${restoringMiB} MiB`);
+  },
+);

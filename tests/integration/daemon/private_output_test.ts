@@ -5,6 +5,7 @@ import { openKeylessCollector } from "../../../src/diagnosis/collect/keyless_col
 import { clusterKeyFiles } from "../../support/daemons/cluster_key.ts";
 import { closedCluster } from "../../support/daemons/tokens.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullStep } from "../../support/full_run.ts";
 import { freePort } from "../../support/ports.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
@@ -83,7 +84,7 @@ masterd.notify: sh fail notify`);
     });
   }
 
-  await step("without ZooKeeper, status uses a token", async () => {
+  await fullStep({ step }, "without ZooKeeper, status uses a token", async () => {
     const unreachable = `-Dhigh-availability.zookeeper.quorum=localhost:${freePort()}`;
     const timeout = "-Dhigh-availability.zookeeper.client.connection-timeout=1s";
     assert.match((await a.home.run("status", unreachable, timeout)).text, /⟦s3cret of check⟧/);

@@ -237,7 +237,7 @@ Deno.test("masterd switchover rolls back when the new leader's command is not re
   assert.equal(previous.failedTarget, undefined);
 });
 
-Deno.test("masterd switchover deletes its request when it is interrupted", async () => {
+fullTest("masterd switchover deletes its request when it is interrupted", async () => {
   await using cluster = await startCluster();
   await using zk = await cluster.connect();
   const [, second] = cluster.names;

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { doctorFinds } from "../../support/daemons/doctor.ts";
 import { EXPIRING, twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullStep } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 
 Deno.test("unsaved changes after the end of a lease", async (t) => {
@@ -32,7 +33,7 @@ masterd.notify: sh -c 'cat >>${shared}/events'`);
     assert.doesNotMatch(b.process.text, /leadership acquired/);
   });
 
-  await t.step("are reported with their place if the leader returns too late", async () => {
+  await fullStep(t, "are reported with their place if the leader returns too late", async () => {
     await b.becomes("standby");
     await a.link.setMode("drop");
     await Deno.writeTextFile(data, "left behind");
@@ -44,7 +45,8 @@ masterd.notify: sh -c 'cat >>${shared}/events'`);
     assert.ok(findings.some(({ sentence }) => sentence.includes(place)));
   });
 
-  await t.step(
+  await fullStep(
+    t,
     "do not keep it from leading, and are reported until their backup is gone",
     async () => {
       const { code, text } = await b.home.run("switchover");

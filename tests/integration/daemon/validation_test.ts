@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { loadConfiguration } from "../../../src/config/read_configuration.ts";
 import { validateBeforeRestart, validateMaster } from "../../../src/hosts/program_changes.ts";
 import { type TestMaster, twoMasters } from "../../support/daemons/two_masters.ts";
+import { fullStep } from "../../support/full_run.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
 import { monitorCluster } from "../../../src/hosts/cluster_monitor.ts";
@@ -127,7 +128,8 @@ masterd.jobmanager.validate: sh conf/test`);
     assert.match(await run(a, "program restart", 1), /the program fails[^]*\| no disk/);
   });
 
-  await step(
+  await fullStep(
+    { step },
     "without ZooKeeper, it refuses no rolling restart of a service that is down",
     async () => {
       await write(a, "conf/masters", `localhost:${a.port}\n`);

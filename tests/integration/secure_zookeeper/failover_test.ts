@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { closeSession, parseConnectString } from "#zookeeper";
 import { accessOptions } from "../../../src/zookeeper/access/options.ts";
 import { EPHEMERAL_PROGRAM } from "../../support/ephemeral_nodes.ts";
+import { fullTest, shortOrFull } from "../../support/full_run.ts";
 import { RawZooKeeper } from "../../support/raw_zookeeper.ts";
 import { testTimeout } from "../../support/test_timeout.ts";
 import { until } from "../../support/until.ts";
@@ -16,10 +17,12 @@ import {
 } from "../../support/secure_zookeeper/scenarios.ts";
 import { SecuredServer } from "../../support/secure_zookeeper/secured_server.ts";
 
+const fullApacheTest = shortOrFull(fullTest, apacheTest);
+
 Deno.test("failover works with TLS and DIGEST-MD5 on the embedded server", () =>
   checkFailover({ transport: "TLS", login: "DIGEST-MD5" }));
 
-apacheTest(
+fullApacheTest(
   "failover works with mutual TLS and GSSAPI on Apache ZooKeeper",
   () => checkFailover({ transport: "mutual TLS", login: "GSSAPI", server: { kind: "apache" } }),
 );
