@@ -1,3 +1,4 @@
+/** Faults of a master's host. The full run takes more than two minutes, because each fault lasts for a whole session. */
 import assert from "node:assert/strict";
 import type { NodeStatus } from "../../../src/api/status.ts";
 import type { Finding } from "../../../src/diagnosis/rules/finding.ts";
