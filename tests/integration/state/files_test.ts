@@ -7,7 +7,6 @@ import {
 } from "../../../src/state/files/archive_reader.ts";
 import { MAX_GENERATIONS } from "../../../src/state/files/generations.ts";
 import { StateError } from "../../../src/state/errors.ts";
-import { fullStep } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
 import { createHosts, NEVER_MS, start } from "./file_hosts.ts";
@@ -67,40 +66,36 @@ Deno.test("LeaderFiles", async (t) => {
     );
   });
 
-  await fullStep(
-    t,
-    "keeps all generations and backups during an outage, and adds few",
-    async () => {
-      await using hosts = await createHosts(server);
-      const takeTurns = async (count: number, text: string): Promise<Set<string>> => {
-        for (let turn = 0; turn < count; turn++) {
-          await hosts.lead("abc"[turn % 3]!, `echo ${text} ${turn} >data`);
-        }
-        const backups = await hosts.run(".", "ls -d */backup/*/");
-        return new Set([...await hosts.entries(), ...backups.split("\n")]);
-      };
-      const before = await takeTurns(MAX_GENERATIONS, "served");
-      hosts.service.health = "failed";
-      await hosts.lead("c", "true");
-      // Later leaders learn of the outage from the last save.
-      hosts.service.health = undefined;
-      const early = await takeTurns(15, "failed");
-      // 4,320 turns are a day.
-      const late = await takeTurns(Number(Deno.env.get("OUTAGE_TURNS") ?? 15), "failed again");
-      assert.deepEqual(before.difference(late), new Set());
-      assert.equal(late.size, early.size);
+  await t.step("keeps all generations and backups during an outage, and adds few", async () => {
+    await using hosts = await createHosts(server);
+    const takeTurns = async (count: number, text: string): Promise<Set<string>> => {
+      for (let turn = 0; turn < count; turn++) {
+        await hosts.lead("abc"[turn % 3]!, `echo ${text} ${turn} >data`);
+      }
+      const backups = await hosts.run(".", "ls -d */backup/*/");
+      return new Set([...await hosts.entries(), ...backups.split("\n")]);
+    };
+    const before = await takeTurns(MAX_GENERATIONS, "served");
+    hosts.service.health = "failed";
+    await hosts.lead("c", "true");
+    // Later leaders learn of the outage from the last save.
+    hosts.service.health = undefined;
+    const early = await takeTurns(15, "failed");
+    // 4,320 turns are a day.
+    const late = await takeTurns(Number(Deno.env.get("OUTAGE_TURNS") ?? 15), "failed again");
+    assert.deepEqual(before.difference(late), new Set());
+    assert.equal(late.size, early.size);
 
-      hosts.service.health = "stable";
-      await using files = hosts.open("c", 10);
-      await files.restore(start());
-      const { reader } = hosts.state;
-      const generations = await until(
-        async () => await readGenerations(reader, (await reader.list(start())).entries, start()),
-        ({ length }) => length === MAX_GENERATIONS,
-      );
-      assert.deepEqual(generations.flatMap(({ outage }) => outage ?? []), ["begun"]);
-    },
-  );
+    hosts.service.health = "stable";
+    await using files = hosts.open("c", 10);
+    await files.restore(start());
+    const { reader } = hosts.state;
+    const generations = await until(
+      async () => await readGenerations(reader, (await reader.list(start())).entries, start()),
+      ({ length }) => length === MAX_GENERATIONS,
+    );
+    assert.deepEqual(generations.flatMap(({ outage }) => outage ?? []), ["begun"]);
+  });
 
   await t.step("reports failed saves, keeps the last one, and deletes unused parts", async () => {
     await using hosts = await createHosts(server);
