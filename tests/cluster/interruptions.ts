@@ -58,14 +58,17 @@ export class StateWriter implements AsyncDisposable {
     const id = crypto.randomUUID().slice(0, 8);
     this.#site = site;
     this.#file = join(site.network.shared, `written-${id}`);
-    // A host may get its installation later.
+    // A host may get its installation later, and a master gets another RPC port at each start. 22 is a refusal by HTTP.
     const run = quoted(`${site.home}/run`);
     const loop = `until [[ -e ${this.#file}.end ]]; do
       name=w-${id}-$HOSTNAME-$((++count))
-      rpc=$(curl -fs -m 5 "http://$HOSTNAME:${port}/api/v1/status" | grep -oP '"rpcPort": ?\\K\\d+' | head -n 1)
-      curl -fs -m 5 -o /dev/null -X PUT -d "$name" -H "Authorization: Bearer $(cat ${run}/*-${port}.token)" \
-        "http://$HOSTNAME:$rpc/rpc/v1/leaderships/current/state/$name" && echo "$name" >>${this.#file}
       sleep 0.3
+      token=(${run}/*-${port}.token)
+      [[ -e $token ]] || continue
+      [[ $rpc ]] || rpc=$(curl -fs -m 5 "http://$HOSTNAME:${port}/api/v1/status" | grep -oP '"rpcPort": ?\\K\\d+' | head -n 1)
+      curl -fs -m 5 -o /dev/null -X PUT -d "$name" -H "Authorization: Bearer $(<"$token")" \
+        "http://$HOSTNAME:$rpc/rpc/v1/leaderships/current/state/$name"
+      case $? in 0) echo "$name" >>${this.#file} ;; 22) ;; *) rpc= ;; esac
     done 2>/dev/null`;
     this.#loops = Promise.allSettled(hosts.map((host) => host.run(loop, { limitS: 3600 })));
   }
