@@ -101,7 +101,7 @@ Deno.test({
     if (!hasGrown) return;
     await assertEqualTrees(cluster, operator);
 
-    await fullStep(test, "a fourth host takes the place of the dead first one", async () => {
+    await test.step("a fourth host takes the place of the dead first one", async () => {
       await first.kill();
       const edited = await run(
         "cp -r conf /tmp/conf.$$ && sed -i s/host1/host4/ conf/{masters,zoo.cfg,flink-conf.yaml}; " +
@@ -135,7 +135,7 @@ Deno.test({
       );
     });
 
-    await fullStep(test, "the new hosts survive the loss of the last original one", async () => {
+    await test.step("the new hosts survive the loss of the last original one", async () => {
       await operator.kill();
       const read = "./masterd leader | grep -q 'host[34]' && ./masterd state get order";
       await until(() => cluster.run(fourth, read), ({ lines }) => lines[0] === "4711");

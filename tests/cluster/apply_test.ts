@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because each run of `apply` asks all hosts, and the steps share one cluster. */
 import assert from "node:assert/strict";
 import { firstOrAll, fullStep, shortOrFull } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";

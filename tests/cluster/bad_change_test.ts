@@ -1,6 +1,5 @@
 /**
  * An operator deploys an invalid nginx.conf to three hosts that follow the recipe, with nginx bound to a virtual address.
- * Takes more than two minutes, because it starts a closed cluster, and each operation validates on all masters.
  * @module
  */
 import assert from "node:assert/strict";

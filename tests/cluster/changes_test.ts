@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because the steps share one cluster, and restart it twice. */
 import assert from "node:assert/strict";
 import { clusterKeyFiles } from "../support/daemons/cluster_key.ts";
 import { TOKENS } from "../support/daemons/tokens.ts";

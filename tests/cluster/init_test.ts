@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because it sets up a closed cluster as the manual does, with all checks. */
 import assert from "node:assert/strict";
 import { cp, rm } from "node:fs/promises";
 import { fullStep } from "../support/full_run.ts";

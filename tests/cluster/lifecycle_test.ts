@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because it starts, restarts and stops eight daemons through the scripts. */
 import assert from "node:assert/strict";
 import { Cluster } from "./cluster.ts";
 import { fullStep } from "../support/full_run.ts";

@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because the steps follow one cluster from the removal of a host to its retirement. */
 import assert from "node:assert/strict";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";

@@ -1,6 +1,6 @@
 /**
  * Upgrades the previous release to the sources, unless UPGRADE_FROM and UPGRADE_TO name two tarballs. UPGRADE_TOKEN=none
- * omits masterd.token-file. Takes more than two minutes, because an upgrade and a rollback restart all daemons three times.
+ * omits masterd.token-file.
  */
 import assert from "node:assert/strict";
 import { VERSION } from "../../src/base/version.ts";
