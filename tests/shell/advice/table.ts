@@ -39,7 +39,7 @@ export const TABLE: Table = {
     "systemd/short_reserve.sh": ["unit-needs-cleanup"],
     "systemd/unit_cases/cases/disks.sh": ["disk-held"],
     "systemd/unit_fit.sh": ["unit-mismatch"],
-    "systemd/unit_cases/operator.sh": ["unit-unsafe"],
+    "systemd/unit_cases/cases/later_disks.sh": ["unit-unsafe"],
     "systemd/unit_cases/cases/operations.sh": ["drop-in-outdated", "unit-unprotected"],
     "systemd/unit_cases/cases/ocf_files.sh": ["ocf-cannot-start", "ocf-runner-edited"],
     "systemd/advice.sh": [
