@@ -92,7 +92,7 @@ need_deno() {
   # Daemons keep a nice value other than 0. Otherwise those of root would raise their priority, and starve the tests.
   (($(nice) != 0)) || renice -n 1 -p $$ >/dev/null
   # More jobs than cores, because tests wait more than they compute.
-  export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 4))}"
+  export DENO_JOBS="${DENO_JOBS:-$(($(nproc) + 3))}"
 }
 
 # Bundles of masterd and the embedded server halve the start time of the hundreds of daemons that the tests start.
