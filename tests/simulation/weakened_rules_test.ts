@@ -15,7 +15,7 @@ for (const [name, rule] of Object.entries(WEAKENED_RULES)) {
     const files = filesWith(rule.scenario);
     assert.ok(files.length > 0, `no test file has the scenario "${rule.scenario}"`);
     assert.match(
-      await runWeakened(rule, ["test", "--fail-fast", "--filter", rule.scenario, ...files]),
+      await runWeakened(rule, ["test", "--filter", rule.scenario, ...files]),
       VIOLATION,
     );
   });
