@@ -1,4 +1,4 @@
-/** The hooks of real masters. The full run takes more than two minutes, because many tests wait for a session to end. */
+/** The hooks of real masters. It can take more than two minutes, because many tests wait for a session to end. */
 import assert from "node:assert/strict";
 import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";

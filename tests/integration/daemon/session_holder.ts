@@ -19,6 +19,8 @@ await using zk = await connect(quorum, {
 await file.write({ quorum, sessions: [zk.credentials], workloads: [{ id: workload }] });
 await zk.create(node, new Uint8Array(), { mode: "ephemeral" });
 zk.onStateChange((state) => console.log(state.kind));
+// The signal can follow the next line at once.
+const stopped = new Promise<void>((resolve) => Deno.addSignalListener("SIGTERM", resolve));
 console.log(`holds, child ${child.pid}`);
-await new Promise<void>((resolve) => Deno.addSignalListener("SIGTERM", resolve));
+await stopped;
 child.kill("SIGKILL");
