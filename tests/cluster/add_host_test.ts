@@ -1,4 +1,3 @@
-/** Takes more than two minutes, because each step of `add-host` starts servers of Apache ZooKeeper and asks all hosts. */
 import assert from "node:assert/strict";
 import { firstOrAll, fullStep, shortOrFull } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
@@ -101,7 +100,7 @@ Deno.test({
     if (!hasGrown) return;
     await assertEqualTrees(cluster, operator);
 
-    await test.step("a fourth host takes the place of the dead first one", async () => {
+    await fullStep(test, "a fourth host takes the place of the dead first one", async () => {
       await first.kill();
       const edited = await run(
         "cp -r conf /tmp/conf.$$ && sed -i s/host1/host4/ conf/{masters,zoo.cfg,flink-conf.yaml}; " +
@@ -135,7 +134,7 @@ Deno.test({
       );
     });
 
-    await test.step("the new hosts survive the loss of the last original one", async () => {
+    await fullStep(test, "the new hosts survive the loss of the last original one", async () => {
       await operator.kill();
       const read = "./masterd leader | grep -q 'host[34]' && ./masterd state get order";
       await until(() => cluster.run(fourth, read), ({ lines }) => lines[0] === "4711");

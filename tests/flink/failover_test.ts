@@ -3,12 +3,12 @@ import type { FlinkSnapshot } from "../../src/flink/snapshot.ts";
 import { until } from "../support/until.ts";
 import { ZooKeeperServer } from "../support/zookeeper_server.ts";
 import { fakeFlink } from "../support/flink/fake_flink.ts";
-import { fullStep } from "../support/full_run.ts";
+import { fullStep, fullTest } from "../support/full_run.ts";
 
 /** Each attempt starts a process. */
 const POLL = { intervalMs: 1000 };
 
-Deno.test("commands say why they cannot act on a Flink", async () => {
+fullTest("commands say why they cannot act on a Flink", async () => {
   await using server = await ZooKeeperServer.start({ kind: "embedded" });
   await using flink = await fakeFlink(server.address);
   assert.match(await flink.masterd("pause", 1), /Flink elects its leader itself/);

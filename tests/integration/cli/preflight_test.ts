@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { connect } from "#zookeeper";
+import { fullTest } from "../../support/full_run.ts";
 import { freePort, freePorts } from "../../support/ports.ts";
 import { TestDirectory } from "../../support/test_directory.ts";
 import { ZooKeeperServer } from "../../support/zookeeper_server.ts";
@@ -207,33 +208,36 @@ masterd.jobmanager.stop-grace: 20 s
   );
 });
 
-Deno.test("check-config prints each warning that a daemon logs about its configuration", async () => {
-  await using data = await TestDirectory.create({}, { dir: "/tmp" });
-  const port = freePort();
-  const { home } = await createHome(
-    `localhost:${port}`,
-    `masterd.jobmanager.command: sleep 600
+fullTest(
+  "check-config prints each warning that a daemon logs about its configuration",
+  async () => {
+    await using data = await TestDirectory.create({}, { dir: "/tmp" });
+    const port = freePort();
+    const { home } = await createHome(
+      `localhost:${port}`,
+      `masterd.jobmanager.command: sleep 600
 masterd.jobmanager.helth-interval: 1 s
 masterd.notify: /nonexistent
 masterd.zookeeper.server: embedded
 s3.sse.type: KMS
 `,
-    {
-      "conf/zoo.cfg": `tickTime=500\nclientPort=${port}\ndataDir=${data.path()}\nsnapcount=5\n`,
-      "conf/witnesses": "localhost\n",
-    },
-  );
-  await using _ = home;
-  const daemons = [
-    [home.start("zookeeper"), / serving /],
-    [home.start("jobmanager"), /is no witness/],
-    [home.start("taskmanager"), /is no witness/],
-    [home.start("forward", "--listen", `127.0.0.1:${freePort()}`), /helth-interval/],
-  ] as const;
-  for (const [daemon, last] of daemons) await daemon.waitForLine(last);
-  const { text } = await checkConfig(home);
-  const logged = daemons.flatMap(([{ text }]) => [...text.matchAll(/ problem=(".*")$/gm)])
-    .map(([, problem]): string => JSON.parse(problem!));
-  assert.ok(new Set(logged).size >= 6, logged.join("\n"));
-  for (const problem of logged) assert.ok(text.includes(problem), problem);
-});
+      {
+        "conf/zoo.cfg": `tickTime=500\nclientPort=${port}\ndataDir=${data.path()}\nsnapcount=5\n`,
+        "conf/witnesses": "localhost\n",
+      },
+    );
+    await using _ = home;
+    const daemons = [
+      [home.start("zookeeper"), / serving /],
+      [home.start("jobmanager"), /is no witness/],
+      [home.start("taskmanager"), /is no witness/],
+      [home.start("forward", "--listen", `127.0.0.1:${freePort()}`), /helth-interval/],
+    ] as const;
+    for (const [daemon, last] of daemons) await daemon.waitForLine(last);
+    const { text } = await checkConfig(home);
+    const logged = daemons.flatMap(([{ text }]) => [...text.matchAll(/ problem=(".*")$/gm)])
+      .map(([, problem]): string => JSON.parse(problem!));
+    assert.ok(new Set(logged).size >= 6, logged.join("\n"));
+    for (const problem of logged) assert.ok(text.includes(problem), problem);
+  },
+);
