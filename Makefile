@@ -49,7 +49,7 @@ interop: ## Tests with Kazoo, Curator and Apache's clients, on Apache's server a
 interop-extra: ## Tests with Flink, Kafka, Hadoop, S3 servers, Ansible and more clients; needs root, Maven, a JDK, Go, Node and Python
 	@tools/test/run.sh extra flink
 
-faults: ## Fault tests: kills, partitions, freezes, restarts; takes two hours on an idle machine
+faults: ## Fault tests, and all variants of the tests of CI; takes hours on an idle machine
 	@tools/test/run.sh faults
 
 soak: ## The fault tests with more rounds, and endurance tests; takes several hours
