@@ -2,6 +2,7 @@
  * Elections of Apache ZooKeeper whose winner never gets its followers. Late votes cause that too, but not on demand.
  * @module
  */
+import { fullTest } from "../support/full_run.ts";
 import type { Host } from "../support/hosts/host.ts";
 import { rights, whyNot } from "../support/hosts/namespaces.ts";
 import { Network } from "../support/hosts/network.ts";
@@ -16,7 +17,7 @@ const MANY_SYN_RETRIES = "echo 20 >/proc/sys/net/ipv4/tcp_syn_retries";
 const START = { limitMs: 300_000, intervalMs: 1000 };
 const SERVES = "exec 3<>/dev/tcp/127.0.0.1/2181 && printf srvr >&3 && timeout 2 grep Mode <&3";
 
-Deno.test(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, async (test) => {
+fullTest(`ZooKeeper repeats a failed election${whyNot}`, { ignore: !rights }, async (test) => {
   await using network = await Network.start({ hosts: 3 });
   const cluster = await startWithOneWinner(network);
   const { hosts } = cluster;

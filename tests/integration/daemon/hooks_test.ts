@@ -1,4 +1,4 @@
-/** The hooks of real masters. It can take more than two minutes, because many tests wait for a session to end. */
+/** The hooks of real masters. The full run takes more than two minutes, because many tests wait for a session to end. */
 import assert from "node:assert/strict";
 import { firstOrAll, fullTest } from "../../support/full_run.ts";
 import { until } from "../../support/until.ts";
@@ -409,7 +409,7 @@ fullTest("a forced leader keeps what after-stop could not release when it is ele
   assert.doesNotMatch(a.process.text, /may be alive|gave up/);
 });
 
-Deno.test("a hook that is due survives each stop of the daemon, until it succeeds", async () => {
+fullTest("a hook that is due survives each stop of the daemon, until it succeeds", async () => {
   await using cluster = await clusterWithHooks();
   const { masters: [a], expect } = cluster;
   a.start();

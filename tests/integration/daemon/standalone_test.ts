@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { call } from "../../../src/api/client/call.ts";
 import type { NodeStatus } from "../../../src/api/status.ts";
+import { fullTest } from "../../support/full_run.ts";
 import { freePorts } from "../../support/ports.ts";
 import { until } from "../../support/until.ts";
 import { MasterdHome } from "../../support/daemons/masterd_home.ts";
@@ -42,7 +43,7 @@ Deno.test("a master without high availability leads immediately, and `masterd le
   assert.equal(JSON.parse(text).epoch, "0");
 });
 
-Deno.test("a worker registers, survives a restart of its master, and unregisters", async () => {
+fullTest("a worker registers, survives a restart of its master, and unregisters", async () => {
   const { home, workers } = await standaloneHome();
   await using _ = home;
   const worker = home.start("taskmanager");

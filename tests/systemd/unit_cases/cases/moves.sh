@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# The ordinary moves of a group with a disk. .ci/run runs these cases.
+# The ordinary moves of a group with a disk.
 
 case_start_on_standby() {
   plain_group
